@@ -37,6 +37,7 @@
     <module>fabric-peer/netstack</module>
     <module>fabric-api</module>
     <module>fabric-protocol</module>
+    <module>fabric-client</module>
     <module>fabric-core</module>
     <module>fabric-jgroups</module>
     <module>fabric-agent</module>
@@ -44,6 +45,7 @@
     <module>fabric-manager</module>
     <module>javalin-adapter</module>
     <module>fabric-peer</module>
+    <module>fabric-spring-boot-starter/manager</module>
     <module>fabric-spring-boot-starter</module>
     <module>fabric-cli</module>
     <module>simulation</module>
@@ -135,6 +137,7 @@
     <playwright.version>1.61.0</playwright.version>
     <postgresql.version>42.7.15</postgresql.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
+    <record-builder.version>52</record-builder.version>
     <zxing.version>3.5.4</zxing.version>
     <!-- Must match Jetty's Servlet API version. -->
     <servlet.version>6.0.0</servlet.version>
@@ -159,6 +162,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -205,6 +213,12 @@
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-spring-boot-starter</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-spring-boot-manager</artifactId>
+        <version>${project.version}</version>
+        <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
@@ -307,6 +321,13 @@
         <groupId>dnsjava</groupId>
         <artifactId>dnsjava</artifactId>
         <version>${dnsjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.soabase.record-builder</groupId>
+        <artifactId>record-builder-core</artifactId>
+        <version>${record-builder.version}</version>
+        <!-- Only javac reads these annotations, and the generated code needs no library. -->
+        <scope>provided</scope>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>
@@ -590,6 +611,14 @@
             <!-- Avoids generating a class at startup for each form of string concatenation. -->
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
+          <annotationProcessorPaths>
+            <!-- Generates the builder and the copy methods of each record with @RecordBuilder. -->
+            <path>
+              <groupId>io.soabase.record-builder</groupId>
+              <artifactId>record-builder-processor</artifactId>
+              <version>${record-builder.version}</version>
+            </path>
+          </annotationProcessorPaths>
         </configuration>
         <executions>
           <execution>
@@ -729,7 +758,7 @@
                 <!-- Error Prone does not recognize the Javadoc of an open module. -->
                 <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-sources/.*|module-info.java) -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
+              <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>com.google.errorprone</groupId>
                   <artifactId>error_prone_core</artifactId>

@@ -12,4 +12,11 @@
   <artifactId>fabric-api</artifactId>
   <name>WireGuard Fabric API</name>
   <description>The value types, events and exceptions of the public API.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.soabase.record-builder</groupId>
+      <artifactId>record-builder-core</artifactId>
+    </dependency>
+  </dependencies>
 </project>

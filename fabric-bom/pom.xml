@@ -44,6 +44,11 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
         <artifactId>fabric-core</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -122,6 +127,12 @@
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-spring-boot-starter</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-spring-boot-manager</artifactId>
+        <version>${project.version}</version>
+        <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>

@@ -11,18 +11,17 @@
 
   <artifactId>fabric-core</artifactId>
   <name>WireGuard Fabric Core</name>
-  <description>The state machine, and the token, IPAM and configuration APIs on top of it.</description>
+  <description>The state machine, and the services on top of it.</description>
+
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-protocol</artifactId>
-    </dependency>
-    <!-- Jackson2Module is for applications that already use Jackson 2. -->
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.pcollections</groupId>
@@ -36,6 +35,12 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- SimulationMutationTest compiles records that have these annotations. -->
+    <dependency>
+      <groupId>io.soabase.record-builder</groupId>
+      <artifactId>record-builder-core</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

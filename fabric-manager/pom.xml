@@ -16,6 +16,10 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
       <artifactId>fabric-jgroups</artifactId>
     </dependency>
     <dependency>
@@ -92,6 +96,10 @@
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer-junit</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.soabase.record-builder</groupId>
+      <artifactId>record-builder-core</artifactId>
     </dependency>
   </dependencies>
 

@@ -28,32 +28,11 @@
       <artifactId>fabric-manager</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- The manager's server needs only Jetty's core. With its Servlet modules, Spring Boot could choose Jetty too. -->
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>javalin-adapter</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>io.wgfabric</groupId>
-          <artifactId>fabric-manager</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.javalin</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.eclipse.jetty.ee10</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.eclipse.jetty.ee10.websocket</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.cryptools</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
+      <artifactId>fabric-spring-boot-manager</artifactId>
+      <type>pom</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

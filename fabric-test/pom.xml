@@ -16,9 +16,9 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-core</artifactId>
+      <artifactId>fabric-client</artifactId>
     </dependency>
-    <!-- Only TestFabric needs these. Spring Boot would configure itself for the manager's Prometheus registry. -->
+    <!-- InMemoryFabric and TestFabric need these. Spring Boot would configure itself for the manager's Prometheus registry. -->
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-manager</artifactId>

@@ -13,8 +13,9 @@
   <description>End-to-end suites, each selected by a JUnit tag, and benchmarks.</description>
 
   <properties>
-    <!-- The heap must hold an hour of operation history. The C2 compiler would take CPU time from the nodes. -->
-    <scale.java>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</scale.java>
+    <!-- The heap must hold the handshakes that HandshakeOverloadTest prepares, which are more on a faster CPU.
+         The C2 compiler would take CPU time from the nodes. -->
+    <scale.java>-Xmx4g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</scale.java>
     <!-- Each suite needs the whole machine. -->
     <fabric.test.forks>1</fabric.test.forks>
   </properties>

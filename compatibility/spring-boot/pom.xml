@@ -44,8 +44,9 @@
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-manager</artifactId>
+      <artifactId>fabric-spring-boot-manager</artifactId>
       <version>${fabric.version}</version>
+      <type>pom</type>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>

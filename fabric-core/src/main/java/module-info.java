@@ -1,14 +1,11 @@
-/** The in-process API of a cluster. Start with {@link io.wgfabric.core.EmbeddedFabric}. */
+/** The state machine and the services on top of it. This module has no public API. */
 open module io.wgfabric.core {
     requires transitive io.wgfabric.api;
-    requires transitive tools.jackson.databind;
+    requires tools.jackson.databind;
     requires io.wgfabric.protocol;
     requires org.bouncycastle.provider;
     requires org.pcollections;
-    requires static com.fasterxml.jackson.databind;
 
-    exports io.wgfabric.core;
-    exports io.wgfabric.core.json;
     exports io.wgfabric.core.internal.audit to
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.cluster to
@@ -27,6 +24,8 @@ open module io.wgfabric.core {
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.identity to
             io.wgfabric.manager;
+    exports io.wgfabric.core.internal.ipam to
+            io.wgfabric.manager;
     exports io.wgfabric.core.internal.keys to
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.log to
@@ -43,7 +42,8 @@ open module io.wgfabric.core {
     exports io.wgfabric.core.internal.presence to
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.replica to
-            io.wgfabric.manager;
+            io.wgfabric.manager,
+            io.wgfabric.test;
     exports io.wgfabric.core.internal.routes to
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.service to
@@ -55,8 +55,6 @@ open module io.wgfabric.core {
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.tenants to
             io.wgfabric.manager;
-
-    // Jackson2Module is not listed, because a module cannot provide a service of an optional dependency.
-    provides tools.jackson.databind.JacksonModule with
-            io.wgfabric.core.json.Jackson3Module;
+    exports io.wgfabric.core.internal.tokens to
+            io.wgfabric.manager;
 }

@@ -1,9 +1,7 @@
-/**
- * Runs a manager with {@link io.wgfabric.manager.EmbeddedManager}, or calls a cluster with
- * {@link io.wgfabric.manager.client.FabricClient}.
- */
+/** Runs a manager in an application, with {@link io.wgfabric.manager.EmbeddedManager}. */
 open module io.wgfabric.manager {
-    requires transitive io.wgfabric.core;
+    requires transitive io.wgfabric.client;
+    requires io.wgfabric.core;
     requires transitive jdk.httpserver;
     requires transitive org.jgroups;
     requires io.wgfabric.jgroups;
@@ -23,21 +21,24 @@ open module io.wgfabric.manager {
     // For Micrometer and json-smart, which are automatic modules and cannot require them.
     requires jdk.management;
     requires org.objectweb.asm;
+    // For @RecordBuilder, and for @Generated in the code that it generates.
+    requires static io.soabase.recordbuilder.core;
+    requires static java.compiler;
 
     exports io.wgfabric.manager;
-    exports io.wgfabric.manager.client;
-    exports io.wgfabric.manager.client.model;
     exports io.wgfabric.manager.http;
     exports io.wgfabric.manager.internal.configs to
             io.wgfabric.javalin;
-    exports io.wgfabric.manager.internal.policy to
-            io.wgfabric.test;
     exports io.wgfabric.manager.internal.rest to
-            io.wgfabric.javalin;
+            io.wgfabric.javalin,
+            io.wgfabric.test;
     exports io.wgfabric.manager.internal.rest.routing to
             io.wgfabric.javalin;
     exports io.wgfabric.manager.internal.server to
-            io.wgfabric.javalin;
+            io.wgfabric.javalin,
+            io.wgfabric.test;
     exports io.wgfabric.manager.internal.storage to
             io.wgfabric.javalin;
+
+    uses io.wgfabric.manager.internal.server.ManagerListener;
 }

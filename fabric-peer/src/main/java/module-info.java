@@ -10,6 +10,9 @@ open module io.wgfabric.peer {
     requires io.netty.common;
     requires io.netty.transport;
     requires static org.apache.tomcat.embed.core;
+    // For @RecordBuilder, and for @Generated in the code that it generates.
+    requires static io.soabase.recordbuilder.core;
+    requires static java.compiler;
 
     exports io.wgfabric.peer;
     exports io.wgfabric.peer.tomcat;

@@ -13,6 +13,9 @@ open module io.wgfabric.protocol {
     requires tools.jackson.databind;
     // For jose4j, which is an automatic module and cannot require it.
     requires org.slf4j;
+    // For @RecordBuilder, and for @Generated in the code that it generates.
+    requires static io.soabase.recordbuilder.core;
+    requires static java.compiler;
 
     exports io.wgfabric.protocol.internal to
             io.wgfabric.agent,
@@ -26,10 +29,12 @@ open module io.wgfabric.protocol {
             io.wgfabric.peer;
     exports io.wgfabric.protocol.internal.client to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.manager,
             io.wgfabric.peer;
     exports io.wgfabric.protocol.internal.codec to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.core,
             io.wgfabric.manager,
             io.wgfabric.peer,
@@ -37,6 +42,7 @@ open module io.wgfabric.protocol {
             io.wgfabric.test;
     exports io.wgfabric.protocol.internal.crypto to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.core,
             io.wgfabric.javalin,
             io.wgfabric.manager,
@@ -48,6 +54,7 @@ open module io.wgfabric.protocol {
             io.wgfabric.peer;
     exports io.wgfabric.protocol.internal.netmap to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.core,
             io.wgfabric.manager,
             io.wgfabric.peer,
@@ -59,6 +66,7 @@ open module io.wgfabric.protocol {
             io.wgfabric.simulation;
     exports io.wgfabric.protocol.internal.peering to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.core,
             io.wgfabric.manager;
     exports io.wgfabric.protocol.internal.ratelimit to
@@ -71,6 +79,7 @@ open module io.wgfabric.protocol {
             io.wgfabric.manager;
     exports io.wgfabric.protocol.internal.storage to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.jgroups,
             io.wgfabric.manager,
             io.wgfabric.peer,
@@ -87,6 +96,7 @@ open module io.wgfabric.protocol {
             io.wgfabric.peer;
     exports io.wgfabric.protocol.internal.wire to
             io.wgfabric.agent,
+            io.wgfabric.client,
             io.wgfabric.core,
             io.wgfabric.manager,
             io.wgfabric.peer;

@@ -3,7 +3,8 @@
  * modules.
  */
 open module io.wgfabric.test {
-    requires transitive io.wgfabric.core;
+    requires transitive io.wgfabric.api;
+    requires static io.wgfabric.core;
     requires io.wgfabric.protocol;
     requires static io.wgfabric.manager;
     requires static io.wgfabric.peer;

@@ -8,4 +8,7 @@ open module io.wgfabric.javalin {
     requires org.eclipse.jetty.server;
 
     exports io.wgfabric.javalin.http;
+
+    provides io.wgfabric.manager.internal.server.ManagerListener with
+            io.wgfabric.javalin.internal.JettyListener;
 }

@@ -1,16 +1,11 @@
 package compatibility;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.peer.RemoteNode;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -39,8 +34,7 @@ public class SpringBootCheck {
         try (var manager = run(
                         NO_SERVER,
                         "--fabric.manager.data-directory=data",
-                        "--fabric.manager.members=127.0.0.1",
-                        "--fabric.manager.secret=" + UUID.randomUUID());
+                        "--fabric.manager.self=127.0.0.1");
                 var server = peer(manager, "server", "--management.endpoint.health.show-components=always");
                 var client = peer(manager, "client", NO_SERVER)) {
             RestClient rest = client.getBean(RestClient.Builder.class).build();
@@ -72,17 +66,8 @@ public class SpringBootCheck {
 
     private static ConfigurableApplicationContext peer(
             ConfigurableApplicationContext manager, String name, String option) {
-        var request = CreateTokenRequest.builder()
-                .tags(name)
-                .ephemeral(Duration.ofMinutes(5))
-                .build();
-        var issued = manager.getBean(EmbeddedFabric.class)
-                .tokens()
-                .issue(Actor.application("check"), new RequestId(name), request);
-        return run(
-                "--fabric.peer.name=" + name,
-                "--fabric.peer.token=" + issued.toCompletableFuture().join().text(),
-                option);
+        var issued = manager.getBean(Fabric.class).tokens().issue(token -> token.tags(name).ephemeral());
+        return run("--fabric.peer.name=" + name, "--fabric.peer.token=" + issued.token(), option);
     }
 
     private static ConfigurableApplicationContext run(String... options) {

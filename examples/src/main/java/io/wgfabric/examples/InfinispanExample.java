@@ -1,9 +1,8 @@
 package io.wgfabric.examples;
 
-import io.javalin.Javalin;
-import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.infinispan.Cache;
 import org.infinispan.configuration.cache.CacheMode;
@@ -28,14 +27,13 @@ public final class InfinispanExample {
         List<String> managers = List.of(arguments[2].split(",", -1));
 
         JChannel channel = new JChannel(STACK).name(name);
-        var builder = EmbeddedManager.builder(Path.of("data", name), managers, System.getenv("SECRET"))
+        var builder = EmbeddedManager.builder(Path.of("data", name))
+                .members(managers, System.getenv("SECRET"))
                 .name(name)
                 .self(arguments[1])
                 .channel(channel);
         DefaultCacheManager caches = startInfinispan(channel);
         EmbeddedManager manager = builder.start();
-        Javalin.create(config -> config.registerPlugin(new FabricPlugin(manager)))
-                .start();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             manager.close();
             caches.stop();
@@ -43,8 +41,10 @@ public final class InfinispanExample {
 
         Cache<String, Integer> stock = caches.getCache("stock");
         stock.putIfAbsent("boxes", 42);
-        var cluster = manager.ready().join().clusterId();
+        manager.awaitReady(Duration.ofMinutes(10));
+        var cluster = manager.as("shop").cluster().status().cluster();
         System.out.println(name + ": " + stock.get("boxes") + " boxes in stock, manager of " + cluster);
+        Thread.currentThread().join();
     }
 
     /** Connects the channel. Infinispan ignores it unless the configuration is passed in a holder. */

@@ -5,6 +5,7 @@ import io.javalin.http.Context;
 import io.javalin.http.ForbiddenResponse;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
+import java.time.Duration;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -37,7 +38,7 @@ public final class JavalinExample {
     static void serve(EmbeddedManager manager) {
         Runtime.getRuntime().addShutdownHook(new Thread(manager::close));
         CustomerProvisioningService shop =
-                new CustomerProvisioningService(manager::fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
+                new CustomerProvisioningService(manager.as("shop"), CustomerProvisioningService.requireEnv("SHOP_KEY"));
 
         Javalin.create(config -> {
                     config.registerPlugin(new FabricPlugin(manager));
@@ -48,7 +49,8 @@ public final class JavalinExample {
                     config.routes.exception(RuntimeException.class, JavalinExample::reportFailure);
                 })
                 .start();
-        var unused = manager.ready().thenRun(() -> System.out.println("Shop is ready."));
+        manager.awaitReady(Duration.ofMinutes(10));
+        System.out.println("Shop is ready.");
     }
 
     private static void reportHealth(EmbeddedManager.Status status, Context context) {
@@ -64,9 +66,7 @@ public final class JavalinExample {
 
     private static void sell(CustomerProvisioningService shop, Context context) {
         int boxes = Integer.parseInt(context.pathParam("boxes"));
-        context.future(() -> shop.sell(context.pathParam("customer"), context.pathParam("order"), boxes)
-                .thenAccept(context::result)
-                .toCompletableFuture());
+        context.result(shop.sell(context.pathParam("customer"), context.pathParam("order"), boxes));
     }
 
     private static void listBoxes(CustomerProvisioningService shop, Context context) {

@@ -1,11 +1,10 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.UnavailableException;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.manager.EmbeddedManager;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -38,22 +37,21 @@ import org.springframework.web.server.ResponseStatusException;
 @Import(SpringBootExample.CustomerController.class)
 public class SpringBootExample {
     public static void main(String[] arguments) {
-        var unused = SpringApplication.run(SpringBootExample.class, arguments)
-                .getBean(EmbeddedManager.class)
-                .ready()
-                .thenRun(() -> System.out.println("Shop is ready."));
+        var context = SpringApplication.run(SpringBootExample.class, arguments);
+        context.getBean(EmbeddedManager.class).awaitReady(Duration.ofMinutes(10));
+        System.out.println("Shop is ready.");
     }
 
     @RestController
     static class CustomerController {
         private final CustomerProvisioningService shop;
 
-        CustomerController(EmbeddedFabric fabric) {
-            shop = new CustomerProvisioningService(() -> fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
+        CustomerController(Fabric fabric) {
+            shop = new CustomerProvisioningService(fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
         }
 
         @PostMapping("/customers/{customer}/orders/{order}/{boxes}")
-        CompletionStage<String> sell(
+        String sell(
                 @RequestHeader(CustomerProvisioningService.KEY_HEADER) String key,
                 @PathVariable String customer,
                 @PathVariable String order,
@@ -74,7 +72,7 @@ public class SpringBootExample {
             return shop;
         }
 
-        @ExceptionHandler({UnavailableException.class, CommandRejectedException.class, IllegalArgumentException.class})
+        @ExceptionHandler({FabricException.class, IllegalArgumentException.class})
         ResponseEntity<String> handleError(RuntimeException failure) {
             return ResponseEntity.status(CustomerProvisioningService.statusOf(failure))
                     .body(failure.getMessage());

@@ -1,27 +1,21 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.test.InMemoryFabric;
 import io.wgfabric.test.TestPeer;
-import java.util.List;
 
-/** Issues a join token, repeats the request, and admits a node. */
+/** Issues a join token, repeats the call, and admits a node. */
 public final class TokenExample {
     private TokenExample() {}
 
     public static void main(String[] arguments) {
-        try (var fabric = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")))) {
-            Actor shop = Actor.application("shop");
-            var spec = CreateTokenRequest.builder().tags("edge").build();
-            var issued = fabric.tokens().issue(shop, new RequestId("order-1"), spec);
-            var retried = fabric.tokens().issue(shop, new RequestId("order-1"), spec);
-            String token = issued.toCompletableFuture().join().text();
-            String again = retried.toCompletableFuture().join().text();
-            System.out.println("same token: " + token.equals(again));
-            System.out.println(new TestPeer("box-1").join(fabric, token).tags());
+        try (Fabric fabric = InMemoryFabric.start()) {
+            Fabric order = fabric.withIdempotencyKey("order-17");
+            var issued = order.tokens().issue(token -> token.tags("edge"));
+            var repeated = order.tokens().issue(token -> token.tags("edge"));
+            System.out.println("same token: " + issued.token().equals(repeated.token()));
+            System.out.println(
+                    new TestPeer("box-1").join(fabric, issued.token()).tags());
         }
     }
 }

@@ -2,8 +2,8 @@ package io.wgfabric.examples;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.simulation.PingStats;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.JoinToken;

@@ -9,6 +9,7 @@ import io.wgfabric.simulation.FabricCluster;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,14 +119,15 @@ class EmbeddingGuideTest {
     @Test
     @Tag("embedding")
     void tutorialProgramAdmitsAPeerDespiteIdleConnections(@TempDir Path directory) throws IOException {
-        Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
+        String program = onlyBlock(EMBED_TUTORIAL, "java");
         var cluster = ClusterDriver.of(1, 0)
                 .withEngine(FabricCluster.Engine.PROCESS)
-                .withEmbeddedApp(
-                        JOIN_COMMAND,
-                        (self, members) -> ExternalCommandRunner.args(
-                                List.of("env", "-C", directory.toString(), "SECRET=" + "0123456789abcdef".repeat(2)),
-                                java(source.toString(), self.address().toString())));
+                .withEmbeddedApp(JOIN_COMMAND, (self, members) -> {
+                    // The program would otherwise listen on the addresses of all test clusters.
+                    String source = program.replace(".start()", ".self(\"" + self.address() + "\").start()");
+                    Path file = TestFileUtils.write(directory.resolve("Shop.java"), source);
+                    return ExternalCommandRunner.args("env", "-C", directory, java(file.toString()));
+                });
         try (ClusterDriver shop = cluster.start()) {
             String output = shop.manager().machine().output();
             String token =
@@ -165,7 +167,8 @@ class EmbeddingGuideTest {
     void librariesPageShowsTheTestedCodeAndVersions() throws IOException {
         String page = "docs/reference/java-libraries.md";
         var sources = new StringBuilder();
-        try (var files = Files.newDirectoryStream(ROOT.resolve("compatibility/libraries/src/test/java/io/wgfabric/libraries"))) {
+        try (var files =
+                Files.newDirectoryStream(ROOT.resolve("compatibility/libraries/src/test/java/io/wgfabric/libraries"))) {
             for (Path file : files) {
                 sources.append(stripIndentation(Files.readString(file)));
             }

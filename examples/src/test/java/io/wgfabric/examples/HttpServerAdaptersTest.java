@@ -5,13 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpsServer;
 import io.javalin.Javalin;
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.javalin.http.FabricPlugin;
-import io.wgfabric.javalin.internal.JettyServerFactory;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
@@ -25,15 +20,14 @@ import io.wgfabric.protocol.internal.wire.CertificateRequest;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.time.InstantSource;
 import java.util.Iterator;
-import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the manager API on the JDK HTTP server, Tomcat, the Spring Boot starter's Jetty and Javalin. */
+/** Tests the manager API on the JDK HTTP server, Tomcat, its own Jetty and Javalin. */
 @Timeout(120)
 class HttpServerAdaptersTest {
     private enum ServerType {
@@ -51,6 +45,11 @@ class HttpServerAdaptersTest {
         TOMCAT,
         JETTY,
         JAVALIN
+    }
+
+    private static EmbeddedManager start(ServerType serverType, Path directory, String self) {
+        var builder = EmbeddedManager.builder(directory.resolve("m")).self(self);
+        return (serverType == ServerType.JETTY ? builder : builder.withoutListener()).start();
     }
 
     private static AutoCloseable mount(ServerType serverType, EmbeddedManager manager) throws Exception {
@@ -64,7 +63,7 @@ class HttpServerAdaptersTest {
                 yield () -> server.stop(0);
             }
             case TOMCAT -> TomcatManagerMain.serve(manager)::destroy;
-            case JETTY -> JettyServerFactory.start(manager);
+            case JETTY -> () -> {};
             case JAVALIN -> {
                 Javalin server = Javalin.create(config -> {
                             config.registerPlugin(new FabricPlugin(manager));
@@ -82,15 +81,13 @@ class HttpServerAdaptersTest {
     @Tag("slow")
     void agentJoinsWatchesAndRenewsCertificate(ServerType serverType, @TempDir Path directory) throws Exception {
         String self = "127.77.1." + (1 + serverType.name().length());
-        try (EmbeddedManager manager = EmbeddedManager.builder(directory.resolve("m"), List.of(self), "s".repeat(32))
-                .start()) {
+        try (EmbeddedManager manager = start(serverType, directory, self)) {
             AutoCloseable server = mount(serverType, manager);
             try (server) {
-                EmbeddedFabric fabric = manager.ready().join();
-                CreateTokenRequest twoUses =
-                        CreateTokenRequest.builder().uses(2).build();
-                var issued = fabric.tokens().issue(Actor.application("test"), new RequestId("1"), twoUses);
-                String token = issued.toCompletableFuture().join().text();
+                String token = manager.as("test")
+                        .tokens()
+                        .issue(options -> options.uses(2))
+                        .token();
                 IdentityStore box = FakeJoiningPeer.join(directory, "box-1", token);
                 var ca = box.trustBundle().activeCa();
                 ClusterTrustManager trust =
@@ -128,18 +125,9 @@ class HttpServerAdaptersTest {
     @CsvSource({"TOMCAT,/v1/join", "JETTY,/v1/join", "JAVALIN,/v1/join", "JAVALIN,/own"})
     @Tag("embedding")
     void stalledClientsDoNotBlockAJoin(ServerType serverType, String path, @TempDir Path directory) throws Exception {
-        try (EmbeddedManager manager = EmbeddedManager.builder(
-                        directory.resolve("m"), List.of("127.77.2.1"), "s".repeat(32))
-                .start()) {
+        try (EmbeddedManager manager = start(serverType, directory, "127.77.2.1")) {
             AutoCloseable server = mount(serverType, manager);
-            var issued = manager.ready()
-                    .join()
-                    .tokens()
-                    .issue(
-                            Actor.application("test"),
-                            new RequestId("1"),
-                            CreateTokenRequest.builder().build());
-            String token = issued.toCompletableFuture().join().text();
+            String token = manager.as("test").tokens().issue().token();
             try (server;
                     StalledClients stalled = new StalledClients(token)) {
                 stalled.stallBodies(path);

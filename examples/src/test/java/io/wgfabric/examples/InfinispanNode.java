@@ -1,10 +1,8 @@
 package io.wgfabric.examples;
 
-import io.javalin.Javalin;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.internal.rest.InProcessTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,7 +28,6 @@ final class InfinispanNode implements AutoCloseable {
     private @Nullable JChannel channel;
     private @Nullable DefaultCacheManager caches;
     private @Nullable EmbeddedManager manager;
-    private @Nullable Javalin server;
 
     /** @param host a loopback address of its own, because FD_SOCK2 derives its port from that of the transport */
     InfinispanNode(String name, String host, Path directory) throws IOException {
@@ -61,7 +58,7 @@ final class InfinispanNode implements AutoCloseable {
     }
 
     RaftMemberStatus raftStatus() {
-        return ((DefaultEmbeddedFabric) manager().fabric()).fabric().log().status();
+        return InProcessTransport.contextOf(manager().as("test")).fabric().log().status();
     }
 
     /** Creates a channel with Infinispan's default stack, but on ephemeral ports and with discovery inside the JVM. */
@@ -85,28 +82,22 @@ final class InfinispanNode implements AutoCloseable {
     }
 
     EmbeddedManager.Builder managerBuilder(List<String> members) {
-        return EmbeddedManager.builder(data, members, "s".repeat(32))
+        return EmbeddedManager.builder(data)
+                .members(members, "s".repeat(32))
                 .name(name)
                 .self(managerAddress)
                 .channel(channel());
     }
 
     void startManager(List<String> members) {
-        EmbeddedManager started = managerBuilder(members).start();
-        manager = started;
-        server = Javalin.create(config -> config.registerPlugin(new FabricPlugin(started)))
-                .start();
+        manager = managerBuilder(members).start();
     }
 
     void stopManager() {
         if (manager != null) {
             manager.close();
         }
-        if (server != null) {
-            server.stop();
-        }
         manager = null;
-        server = null;
     }
 
     void stopInfinispan() {

@@ -11,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,12 +23,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the size and the boundary of the public API. The compiler checks that no signature mentions an internal type. */
 class PublicApiTest {
-    private static final int MAX_EXPORTED_TYPES = 120;
+    private static final int EXPORTED_TYPES_LIMIT = 120;
 
     static Stream<String> libraries() {
         return Stream.of(
                 "fabric-api",
                 "fabric-protocol",
+                "fabric-client",
                 "fabric-core",
                 "fabric-jgroups",
                 "fabric-agent",
@@ -40,13 +43,13 @@ class PublicApiTest {
     @Test
     void exportsFewTypes() throws IOException {
         List<String> types = exportedTypes();
-        assertTrue(types.size() <= MAX_EXPORTED_TYPES, types.size() + " types are exported: " + types);
+        assertTrue(types.size() < EXPORTED_TYPES_LIMIT, types.size() + " types are exported: " + types);
     }
 
     @ParameterizedTest
     @MethodSource("libraries")
     void exportsExactlyThePackagesThatAreNotNamedInternal(String library) throws IOException {
-        Set<String> expected = topLevelClasses(library).stream()
+        Set<String> expected = topLevelClasses(library).keySet().stream()
                 .map(PublicApiTest::packageOf)
                 .filter(name -> !(name + ".").contains(".internal."))
                 .collect(Collectors.toSet());
@@ -84,9 +87,9 @@ class PublicApiTest {
         List<String> types = new ArrayList<>();
         for (String library : libraries().toList()) {
             Set<String> packages = exportedPackages(library);
-            for (String name : topLevelClasses(library)) {
-                if (packages.contains(packageOf(name)) && isPublic(library, name)) {
-                    types.add(name);
+            for (Map.Entry<String, Path> type : topLevelClasses(library).entrySet()) {
+                if (packages.contains(packageOf(type.getKey())) && isPublic(type.getValue())) {
+                    types.add(type.getKey());
                 }
             }
         }
@@ -94,9 +97,8 @@ class PublicApiTest {
     }
 
     /** Reads the source, because a class cannot be loaded without its optional dependencies. */
-    private static boolean isPublic(String library, String name) throws IOException {
-        return Files.readString(Path.of("..", library, "src/main/java", name.replace('.', '/') + ".java"))
-                .contains("\npublic ");
+    private static boolean isPublic(Path source) throws IOException {
+        return Files.readString(source).contains("\npublic ");
     }
 
     private static Set<String> exportedPackages(String library) throws IOException {
@@ -108,14 +110,23 @@ class PublicApiTest {
         }
     }
 
-    private static List<String> topLevelClasses(String library) throws IOException {
-        Path root = Path.of("..", library, "src/main/java");
-        try (Stream<Path> files = Files.walk(root)) {
-            return files.map(file -> root.relativize(file).toString())
-                    .filter(file -> file.endsWith(".java") && !file.endsWith("-info.java"))
-                    .map(file -> file.replace(".java", "").replace(File.separatorChar, '.'))
-                    .toList();
+    /** Returns the source file of each top-level class, including the generated ones. */
+    private static Map<String, Path> topLevelClasses(String library) throws IOException {
+        Map<String, Path> classes = new TreeMap<>();
+        for (String directory : List.of("src/main/java", "target/generated-sources/annotations")) {
+            Path root = Path.of("..", library, directory);
+            try (Stream<Path> files = Files.isDirectory(root) ? Files.walk(root) : Stream.empty()) {
+                files.filter(file -> file.toString().endsWith(".java")
+                                && !file.toString().endsWith("-info.java"))
+                        .forEach(file -> classes.put(
+                                root.relativize(file)
+                                        .toString()
+                                        .replace(".java", "")
+                                        .replace(File.separatorChar, '.'),
+                                file));
+            }
         }
+        return classes;
     }
 
     private static String packageOf(String className) {

@@ -8,21 +8,16 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.log.RaftRole;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.simulation.internal.machine.Await;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -38,6 +33,7 @@ import org.slf4j.LoggerFactory;
 @Tag("slow")
 @Timeout(600)
 class SharedChannelTest {
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(10);
     private static final Logger ROOT_LOGGER = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
 
     @TempDir
@@ -145,7 +141,7 @@ class SharedChannelTest {
         awaitStatus(node, Phase.STARTING, "the JChannel is not connected; connect it");
         node.startInfinispan();
 
-        node.manager().ready().join();
+        node.manager().awaitReady(START_TIMEOUT);
     }
 
     @Test
@@ -250,7 +246,7 @@ class SharedChannelTest {
 
     private void startManager(InfinispanNode node) {
         node.startManager(managerAddresses);
-        node.manager().ready().join();
+        node.manager().awaitReady(START_TIMEOUT);
         managers.add(node);
         for (InfinispanNode manager : managers) {
             Await.until(
@@ -286,26 +282,26 @@ class SharedChannelTest {
     private void reserveAddress() {
         for (InfinispanNode writer : managers) {
             String name = "box-" + ++writes;
-            Address address = Address.parse("10.120.1." + writes);
-            retry(() -> writer.manager()
-                    .fabric()
-                    .ipam()
-                    .reserve(Actor.application("test"), new RequestId(name), address, new NodeName(name)));
+            String address = "10.120.1." + writes;
+            retry(() ->
+                    writer.manager().as("test").withIdempotencyKey(name).ipam().reserve(name, address));
         }
         for (InfinispanNode reader : managers) {
             assertEquals(
                     writes,
-                    retry(() -> reader.manager().fabric().ipam().reservations()).size());
+                    retry(() -> reader.manager().as("test").ipam().addresses()).stream()
+                            .filter(address -> address.reservedFor() != null)
+                            .count());
         }
     }
 
     /** Repeats a request that timed out, as an application would. */
-    private static <T> T retry(Supplier<CompletionStage<T>> request) {
+    private static <T> T retry(Supplier<T> request) {
         return Await.value("a response", () -> {
             try {
-                return Optional.of(request.get().toCompletableFuture().join());
-            } catch (CompletionException e) {
-                if (e.getCause() instanceof UnavailableException) {
+                return Optional.of(request.get());
+            } catch (FabricException e) {
+                if (!e.isRejection()) {
                     return Optional.empty();
                 }
                 throw e;

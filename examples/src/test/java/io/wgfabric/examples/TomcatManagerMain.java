@@ -3,6 +3,7 @@ package io.wgfabric.examples;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.ManagerTlsConfig;
 import io.wgfabric.manager.http.FabricServlet;
+import java.time.Duration;
 import org.apache.catalina.connector.Connector;
 import org.apache.tomcat.util.net.SSLHostConfig;
 import org.apache.tomcat.util.net.SSLHostConfigCertificate;
@@ -18,7 +19,7 @@ final class TomcatManagerMain {
     public static void main(String[] arguments) {
         EmbeddedManager manager = CustomerProvisioningService.managerBuilder().start();
         serve(manager);
-        manager.ready().join();
+        manager.awaitReady(Duration.ofMinutes(10));
         System.out.println("Shop is ready.");
     }
 

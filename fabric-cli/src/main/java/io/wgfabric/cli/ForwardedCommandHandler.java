@@ -1,8 +1,8 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.cli.output.Terminal;
-import io.wgfabric.protocol.internal.local.LocalApiConnection.FrameType;
 import io.wgfabric.protocol.internal.local.LocalApiConnection;
+import io.wgfabric.protocol.internal.local.LocalApiConnection.FrameType;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
-import picocli.CommandLine;
 
 /**
  * Runs CLI commands inside a running node's JVM, which avoids the JVM startup time. A request holds the CLI's build ID,

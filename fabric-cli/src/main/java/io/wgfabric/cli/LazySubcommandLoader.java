@@ -4,9 +4,9 @@ import io.wgfabric.cli.support.LazySubcommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine;
 
 /**
  * Builds only the part of the picocli command tree that a command line needs. Loading every command's options takes

@@ -10,7 +10,7 @@ import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.nodes.NodeCommand;
@@ -54,8 +54,7 @@ public @Command(
         footer = {
             "  fabric peer join --token TOKEN",
             "  fabric peer status",
-        })
-@LazySubcommands({
+        }) @LazySubcommands({
     AgentCommand.JoinCommand.class,
     AgentCommand.RunCommand.class,
     PeerCommand.StatusCommand.class,
@@ -67,8 +66,7 @@ public @Command(
     PeerCommand.HostsFileCommand.class,
     SetPortCommand.class,
     PeerCommand.LeaveCommand.class
-})
-final class PeerCommand {
+}) final class PeerCommand {
 
     private static String join(List<?> items, String separator) {
         return items.stream().map(Object::toString).collect(Collectors.joining(separator));
@@ -140,8 +138,8 @@ final class PeerCommand {
             name = "status",
             description = "Show this node's interface and the path to each peer: idle, direct, relayed, through a hub,"
                     + " or unreachable. Does not contact a manager.",
-            footer = {"  fabric peer status -o json", "  fabric peer status --probe"})
-    static final class StatusCommand implements Callable<Integer> {
+            footer = {"  fabric peer status -o json", "  fabric peer status --probe"}) static final class StatusCommand
+            implements Callable<Integer> {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
@@ -249,7 +247,7 @@ final class PeerCommand {
         }
 
         private static String formatEndpoint(LocalNodeStatus.PeerStatus peer) {
-            TunnelStatus.Transport transport = peer.transport();
+            RelayTransport transport = peer.transport();
             if (peer.via() != null) {
                 return "via " + peer.via() + (transport == null ? "" : " (" + transport + ")");
             }

@@ -3,9 +3,9 @@ package io.wgfabric.cli;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 import static java.util.Objects.requireNonNull;
 
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.PassphraseOptions;
@@ -23,12 +23,12 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine;
 
 /** Implements {@code fabric restore}, which creates a manager from a backup. */
 @Command(

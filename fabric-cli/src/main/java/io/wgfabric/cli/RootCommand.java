@@ -1,6 +1,6 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.cli.apply.ApplyCommand;
 import io.wgfabric.cli.audit.AuditCommand;
 import io.wgfabric.cli.cluster.BackupCommand;
@@ -31,9 +31,10 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.logging.Level;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Help;
+import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IExecutionStrategy;
 import picocli.CommandLine.IParameterExceptionHandler;
@@ -43,7 +44,6 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
-import picocli.CommandLine;
 
 /** The root {@code fabric} command. Exit status: 0 for success, 1 for a failure or rejection, 2 for a usage error. */
 @Command(

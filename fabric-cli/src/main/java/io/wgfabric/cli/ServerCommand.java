@@ -1,14 +1,14 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.cli.keys.SealingKeyCommands;
 import io.wgfabric.cli.kubernetes.SyncSecretsCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
@@ -20,10 +20,10 @@ import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
+import io.wgfabric.core.internal.tokens.TokenIssuer.SignedToken;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
@@ -36,8 +36,8 @@ import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -45,12 +45,12 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine;
 
 /** Implements {@code fabric server}, which runs and maintains a manager on this host. */
 @Command(
@@ -239,7 +239,7 @@ final class ServerCommand {
                     pools.pools(),
                     environment);
             if (topology != Topology.MESH) {
-                SetMeshSettings command = new SetMeshSettings(new MeshSettings(topology, null));
+                SetMeshSettings command = new SetMeshSettings(MeshSettings.DEFAULT.withTopology(topology));
                 var result = server.fabric().submit(Actor.system("init"), new RequestId("init:mesh"), command);
                 var unused = result.toCompletableFuture().join().orThrow();
             }
@@ -269,8 +269,8 @@ final class ServerCommand {
         }
 
         private static void printTokens(ManagerServer server, PrintWriter out) {
-            IssuedToken peer = issueToken(server, NodeRole.PEER, 0);
-            IssuedToken manager = issueToken(server, NodeRole.MGMT, ClusterLimits.MAX_MANAGERS - 1);
+            SignedToken peer = issueToken(server, NodeRole.PEER, 0);
+            SignedToken manager = issueToken(server, NodeRole.MGMT, ClusterLimits.MAX_MANAGERS - 1);
             out.println("To add a peer, use this token (unlimited uses, expires "
                     + peer.token().expires() + "):");
             out.println();
@@ -283,7 +283,7 @@ final class ServerCommand {
             out.println("    " + TokenInfo.joinCommand(NodeRole.MGMT, manager.text()));
         }
 
-        private static IssuedToken issueToken(ManagerServer server, NodeRole role, int uses) {
+        private static SignedToken issueToken(ManagerServer server, NodeRole role, int uses) {
             RequestId id = new RequestId(UUID.randomUUID().toString());
             CreateTokenRequest request = CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses);
             return server.tokens()

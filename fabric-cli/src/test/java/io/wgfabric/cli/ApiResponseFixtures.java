@@ -1,7 +1,7 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.api.cluster.ClusterStatus;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.protocol.internal.codec.Json;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
@@ -13,8 +13,8 @@ public final class ApiResponseFixtures {
 
     private ApiResponseFixtures() {}
 
-    public static StatusResponse status(String json) {
-        return READER.forType(StatusResponse.class).readValue(json);
+    public static ClusterStatus status(String json) {
+        return READER.forType(ClusterStatus.class).readValue(json);
     }
 
     public static NodeInfo node(int id, String name, String fields) {

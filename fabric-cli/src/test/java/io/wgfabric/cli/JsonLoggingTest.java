@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.logging.JsonLogFormatter;
 import io.wgfabric.manager.internal.server.ClusterTestBase;

@@ -9,12 +9,12 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelPath;
-import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.cli.output.TableCellFormatter;
 import java.time.Instant;
 import java.util.List;
@@ -35,7 +35,7 @@ class PeerStatusTest {
                 InterfaceSlot.MAIN,
                 via == null ? TunnelPath.DIRECT : TunnelPath.RELAYED,
                 via == null ? null : new NodeName(via),
-                via == null ? null : TunnelStatus.Transport.TLS,
+                via == null ? null : RelayTransport.TLS,
                 via == null ? Endpoint.parse("203.0.113.10:51820") : null,
                 via == null ? NOW.minusSeconds(12) : null,
                 1_234_567,

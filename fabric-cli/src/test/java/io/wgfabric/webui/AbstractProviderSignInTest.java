@@ -12,8 +12,8 @@ import com.microsoft.playwright.PlaywrightException;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.client.FabricClient;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -166,7 +166,7 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
         await().atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofSeconds(2))
                 .until(() -> {
-                    ManagerApiClientFactory.updateManagerAddresses(context, second);
+                    OperatorCredentialFile.update(context, current -> current.withManagers(second));
                     assertContains("Feature level", statusAsUser());
                     return Instant.now().isAfter(secondExpiry);
                 });
@@ -227,7 +227,7 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
         assertContains("1 change applied", applyFile(export.replace("client_secret_basic", "client_secret_post")));
 
         assertContains("Signed in as bob with role viewer.", signInTerminal("bob"));
-        RestFabricClient.open(fabric.adminFile()).rotateSealingKey();
+        FabricClient.open(fabric.adminFile()).keys().rotateSealingKey();
         assertContains("m2 can use", doctor());
         assertContains("keys have changed", statusAsUser());
     }

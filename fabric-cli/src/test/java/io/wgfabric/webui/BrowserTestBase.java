@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.nio.file.Path;

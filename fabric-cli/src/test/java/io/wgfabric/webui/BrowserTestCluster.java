@@ -3,17 +3,16 @@ package io.wgfabric.webui;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.flows.SimulatedFlows;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
@@ -27,6 +26,7 @@ import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
@@ -164,12 +164,12 @@ final class BrowserTestCluster implements AutoCloseable {
                 node,
                 InterfaceSlot.SPARE,
                 PrivateKey.generate(new SecureRandom()).publicKey()));
-        submit(new AdvanceRotation(node, KeyRotation.Phase.MOVE_OUT, false));
+        submit(new AdvanceRotation(node, KeyRotationPhase.MOVE_OUT, false));
         submit(new PublishKey(
                 node,
                 InterfaceSlot.MAIN,
                 PrivateKey.generate(new SecureRandom()).publicKey()));
-        submit(new AdvanceRotation(node, KeyRotation.Phase.MOVE_BACK, false));
+        submit(new AdvanceRotation(node, KeyRotationPhase.MOVE_BACK, false));
     }
 
     String createToken(int uses) {

@@ -8,15 +8,15 @@ import com.microsoft.playwright.Download;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.identity.SignInApi.SessionInfo;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -186,7 +186,7 @@ class CommonTasksBrowserTest {
             assertEquals(
                     "alice",
                     ManagerApiClientFactory.forOperator(file.path())
-                            .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class)
+                            .call("GET", "/v1/session", null, SessionInfo.class)
                             .name());
         });
         runTask("back up", () -> {

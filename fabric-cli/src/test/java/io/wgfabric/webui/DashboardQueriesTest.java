@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;

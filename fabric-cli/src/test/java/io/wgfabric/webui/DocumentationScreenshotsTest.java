@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
@@ -103,7 +104,7 @@ class DocumentationScreenshotsTest {
             return null;
         }
         if (!involvesManager && differentSites && Math.floorMod(hash, 5) != 0) {
-            return TunnelStatus.relayed(otherId, relay, TunnelStatus.Transport.UDP);
+            return TunnelStatus.relayed(otherId, relay, RelayTransport.UDP);
         }
         return TunnelStatus.direct(otherId, Math.floorMod(hash >>> 8, 125L));
     }

@@ -3,8 +3,8 @@ package io.wgfabric.webui;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

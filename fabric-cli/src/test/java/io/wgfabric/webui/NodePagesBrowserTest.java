@@ -12,7 +12,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
@@ -30,8 +30,7 @@ class NodePagesBrowserTest extends BrowserTestBase {
         NodeId id = join("gw-1");
         Node node = fabric.view().node(id).orElseThrow();
         fabric.submit(new AdvertiseRoutes(id, List.of(Prefix.parse("192.168.7.0/24"))));
-        fabric.submit(new UpdateNode(
-                id, new NodeEndpoints(List.of(Address.parse("2001:db8::7")), 4000, 4001), null));
+        fabric.submit(new UpdateNode(id, new NodeEndpoints(List.of(Address.parse("2001:db8::7")), 4000, 4001), null));
         page.evaluate("() => location.assign('#nodes/gw-1')");
 
         for (Object value :

@@ -4,7 +4,7 @@ import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;

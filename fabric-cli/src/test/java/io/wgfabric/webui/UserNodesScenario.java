@@ -15,7 +15,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.core.internal.keys.ClusterKeyring;

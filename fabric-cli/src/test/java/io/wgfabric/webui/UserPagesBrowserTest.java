@@ -7,7 +7,7 @@ import static io.wgfabric.webui.BrowserTestActions.row;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.nio.file.Path;
 import java.util.List;

@@ -13,10 +13,10 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.devices.QrDecoder;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
@@ -202,7 +202,7 @@ class WebUiBrowserTest {
     @Test
     void signInLinkWorksOnPhone() throws Exception {
         String link = ManagerApiClientFactory.forOperator(fabric.adminFile())
-                .call("POST", "/v1/sign-in/links", null, ApiResponses.SignInLink.class)
+                .call("POST", "/v1/sign-in/links", null, SignInLink.class)
                 .link();
         Page phone = browser.newPage(HeadlessBrowser.DisplayProfile.PHONE);
 

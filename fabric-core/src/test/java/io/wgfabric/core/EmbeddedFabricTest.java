@@ -6,24 +6,25 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.codec.StateCodec;
@@ -37,7 +38,8 @@ import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
@@ -66,7 +68,7 @@ class EmbeddedFabricTest {
     private static final Actor APPLICATION = Actor.application("test");
 
     @AutoClose
-    private final DefaultEmbeddedFabric fabric = DefaultEmbeddedFabric.inMemory(
+    private final CoreServices fabric = CoreServices.inMemory(
             List.of(Prefix.parse("10.20.0.0/24"), Prefix.parse("fd00:1::/64")), InstantSource.system());
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
@@ -74,11 +76,11 @@ class EmbeddedFabricTest {
     private final LeaderControlLoop controller = new LeaderControlLoop(fabric.fabric(), log(), presence, () -> now);
     private int requests;
 
-    private TokenIssuer.IssuedToken token(int uses) {
+    private TokenIssuer.SignedToken token(int uses) {
         return issue("token" + requests++, CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(1), uses));
     }
 
-    private TokenIssuer.IssuedToken issue(String id, CreateTokenRequest request) {
+    private TokenIssuer.SignedToken issue(String id, CreateTokenRequest request) {
         return fabric.tokens()
                 .issue(APPLICATION, new RequestId(id), request)
                 .toCompletableFuture()
@@ -133,7 +135,7 @@ class EmbeddedFabricTest {
 
     @Test
     void invalidCsrDoesNotConsumeToken() {
-        TokenIssuer.IssuedToken token = token(1);
+        TokenIssuer.SignedToken token = token(1);
         JoinRequest good = request(token.text(), "a", "j1");
         Bytes csr = Bytes.of(new byte[] {1});
         JoinRequest bad = new JoinRequest(
@@ -148,7 +150,7 @@ class EmbeddedFabricTest {
                 FeatureLevels.LATEST);
         CompletionException thrown = assertThrows(CompletionException.class, () -> join(bad));
         CommandRejectedException rejected = assertInstanceOf(CommandRejectedException.class, thrown.getCause());
-        assertEquals(Reason.INVALID, rejected.rejection().reason());
+        assertEquals(ProblemType.INVALID, rejected.rejection().reason());
         assertEquals(0, view().token(token.token().id()).orElseThrow().used());
     }
 
@@ -160,8 +162,8 @@ class EmbeddedFabricTest {
         String altered =
                 netmap.substring(0, middle) + (netmap.charAt(middle) == 'A' ? 'B' : 'A') + netmap.substring(middle + 1);
         assertThrows(CryptoException.class, () -> verifier().verify(altered));
-        try (DefaultEmbeddedFabric other =
-                DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")), InstantSource.system())) {
+        try (CoreServices other =
+                CoreServices.inMemory(List.of(Prefix.parse("10.20.0.0/24")), InstantSource.system())) {
             String foreign = other.netmaps().signed(other.fabric().view()).orElseThrow();
             assertThrows(CryptoException.class, () -> verifier().verify(foreign));
         }
@@ -184,8 +186,8 @@ class EmbeddedFabricTest {
 
     @Test
     void separateFabricsHaveDistinctCasAndIds() {
-        try (DefaultEmbeddedFabric other =
-                DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")), InstantSource.system())) {
+        try (CoreServices other =
+                CoreServices.inMemory(List.of(Prefix.parse("10.20.0.0/24")), InstantSource.system())) {
             assertFalse(other.keyring().pin().equals(fabric.keyring().pin()));
             assertFalse(other.keyring().cluster().equals(fabric.keyring().cluster()));
         }
@@ -197,14 +199,14 @@ class EmbeddedFabricTest {
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
         submit(new RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(a));
 
         presence.recordHeartbeat(a.node().id(), convergedAt(view().revision()));
         tickAcrossDrainDelay();
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait until every node has converged");
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(a), "rotation must wait until every node has converged");
 
         convergeAndTick(a, b);
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase(a));
         publish(a, InterfaceSlot.MAIN);
         convergeAndTick(a, b);
         assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
@@ -217,10 +219,10 @@ class EmbeddedFabricTest {
         submit(new RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(a);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
         now = now.plus(ROTATION_SKIP_AFTER);
         convergeAndTick(a);
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase(a));
     }
 
     /** Tests that an offline node does not block a key rotation. Its tunnels cannot switch to the new key. */
@@ -239,11 +241,11 @@ class EmbeddedFabricTest {
         presence.recordHeartbeat(a.node().id(), waiting);
         tickAcrossDrainDelay();
         assertEquals(
-                KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
+                KeyRotationPhase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
         now = now.plus(ROTATION_SKIP_AFTER);
         presence.recordHeartbeat(a.node().id(), waiting);
         tickAcrossDrainDelay();
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase(a));
     }
 
     /**
@@ -258,12 +260,12 @@ class EmbeddedFabricTest {
         publish(a, InterfaceSlot.SPARE);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(a));
         now = now.plus(LeaderControlLoop.PHASE_TIMEOUT);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
         tickAcrossDrainDelay();
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase(a));
 
         publish(a, InterfaceSlot.MAIN);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
@@ -296,7 +298,7 @@ class EmbeddedFabricTest {
     void removesOfflineEphemeralNode() {
         var token = issue(
                 "ephemeral",
-                new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null, null, null, null, null));
+                CreateTokenRequest.builder().unlimited().ephemeral().build());
         JoinResponse online = join(request(token.text(), "stays", "j1"));
         JoinResponse offline = join(request(token.text(), "goes", "j2"));
         controller.tick();
@@ -326,7 +328,7 @@ class EmbeddedFabricTest {
                 "named",
                 CreateTokenRequest.builder()
                         .uses(2)
-                        .name(name)
+                        .name(name.text())
                         .ephemeral(Duration.ofMinutes(5))
                         .build());
         now = tracker.silentSince(join(request(token.text(), "a", "j1")).node().id())
@@ -352,7 +354,7 @@ class EmbeddedFabricTest {
         return fabric.fabric().log();
     }
 
-    private KeyRotation.Phase phase(JoinResponse node) {
+    private KeyRotationPhase phase(JoinResponse node) {
         KeyRotation rotation = view().node(node.node().id()).orElseThrow().rotation();
         return Objects.requireNonNull(rotation, "expected a key rotation in progress")
                 .phase();
@@ -405,7 +407,7 @@ class EmbeddedFabricTest {
                             new Revision(4_500),
                             replicated.digestView().orElseThrow().stateVersion().revision());
                 }
-                Command command = new RecordRejection("join", Reason.TOKEN_EXPIRED, 1);
+                Command command = new RecordRejection("join", ProblemType.TOKEN_EXPIRED, 1);
                 var unused = replicated
                         .submit(APPLICATION, new RequestId("r" + i), command)
                         .toCompletableFuture()

@@ -1,24 +1,26 @@
 package io.wgfabric.manager;
 
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.Authorizer;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowResult;
-import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.server.ClusterDiscovery;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
+import io.wgfabric.manager.internal.server.ManagerListener;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.DataDirectory;
@@ -28,8 +30,8 @@ import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -43,26 +45,34 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager that runs inside an application. It has all features of {@code fabric server}, but uses the application's
- * HTTP server: mount {@link #handler} there and configure the server with {@link #tls}.
+ * A manager that runs inside an application. It has all features of {@code fabric server}. Thread-safe.
  *
- * <p>All members start with the same configuration, in any order. A member that has data resumes from it. A member
- * without data queries the others and joins their cluster, replacing its previous identity if it has lost its disk.
- * Only if all members report that they have no cluster does the first member bootstrap one. Startup failures are
- * retried indefinitely, and {@link #status} reports the cause.
+ * <pre>{@code
+ * try (var manager = EmbeddedManager.builder(Path.of("data")).start()) {
+ *     System.out.println(manager.as("shop").tokens().issue().joinCommand());
+ * }
+ * }</pre>
  *
- * <p>Thread-safe.
+ * <p>It listens on port 7443 by itself, and keeps the JVM running until it is closed. To serve it from the application's
+ * HTTP server instead, see {@link Builder#withoutListener}. For a cluster that survives the loss of a manager, see {@link
+ * Builder#members}.
  */
 public final class EmbeddedManager implements AutoCloseable {
     private static final Duration INITIAL_BACKOFF = Duration.ofMillis(100);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
     private static final Logger LOGGER = System.getLogger(EmbeddedManager.class.getName());
 
@@ -73,7 +83,7 @@ public final class EmbeddedManager implements AutoCloseable {
         /** The manager is serving requests and the cluster has a leader. */
         READY,
         /**
-         * The manager knows of no Raft leader. An election is in progress or quorum is lost. Reads are still served.
+         * The manager knows of no Raft leader. An election is in progress or quorum is lost. Only stale reads succeed.
          */
         NO_LEADER,
         /** The manager was closed, was removed from the cluster, or had a disk failure. This phase is final. */
@@ -104,11 +114,16 @@ public final class EmbeddedManager implements AutoCloseable {
     private final ReplicatedLogFactory replication;
     private final ManagerTlsConfig tls;
     private final Thread thread = new Thread(this::run, "fabric-manager");
-    private final CompletableFuture<EmbeddedFabric> ready = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> ready = new CompletableFuture<>();
 
     private volatile Status status = new Status(Phase.STARTING, "checking the data directory");
     private volatile @Nullable RestService service;
-    private volatile @Nullable EmbeddedFabric fabric;
+    private volatile @Nullable AutoCloseable listener;
+
+    /** Whether a failed start is repeated, because it may only be waiting for another member. */
+    private final boolean retriesStart;
+
+    private final boolean hasListener;
 
     /** Whether this manager is still looking for a cluster. False once it starts to create or join one. */
     private volatile boolean uninitialized;
@@ -118,7 +133,9 @@ public final class EmbeddedManager implements AutoCloseable {
     private EmbeddedManager(Builder builder, HostPort self) {
         this.self = self;
         dataDirectory = builder.dataDirectory;
-        members = builder.members;
+        members = builder.members.isEmpty() ? List.of(self) : builder.members;
+        retriesStart = !builder.members.isEmpty();
+        hasListener = builder.hasListener;
         pools = builder.pools;
         authorizer = builder.authorizer;
         settings = withStoredPorts(builder.settings(self), dataDirectory);
@@ -139,17 +156,40 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /**
-     * Returns a builder for an embedded manager.
+     * Returns a builder for a manager, which by default forms a cluster of its own.
      *
      * @param dataDirectory the data directory, created with mode 0700 if missing. Only one process can use it at a time
-     * @param members {@code HOST} or {@code HOST:PORT} (default port 7443) of the HTTPS servers of all 1 to 9 members,
-     *     including this one, as reachable by agents and other members
-     * @param secret a shared secret of at least 32 random characters, identical on all members. Anyone who knows it can
-     *     join as a manager
-     * @throws IllegalArgumentException if an argument is invalid
      */
-    public static Builder builder(Path dataDirectory, List<String> members, String secret) {
-        return new Builder(dataDirectory, members, secret);
+    public static Builder builder(Path dataDirectory) {
+        return new Builder(Objects.requireNonNull(dataDirectory));
+    }
+
+    /**
+     * Returns the cluster's API for an application, which has the admin role. While this manager is starting, a call
+     * fails with {@link ProblemType#UNAVAILABLE}. Once it has stopped, a call throws {@link IllegalStateException}.
+     *
+     * @param application the name under which the audit log records the changes, 1 to 64 characters
+     */
+    public Fabric as(String application) {
+        return InProcessTransport.open(application, this::requireService, () -> {});
+    }
+
+    private RestService requireService() {
+        RestService current = service;
+        Status known = status;
+        if (closed || known.phase() == Phase.STOPPED) {
+            throw new IllegalStateException(
+                    closed ? "the manager is closed" : "the manager has stopped: " + known.detail());
+        }
+        if (current == null || known.phase() != Phase.READY) {
+            throw new UnavailableException("manager is unavailable: " + known.detail(), false, null);
+        }
+        return current;
+    }
+
+    /** Returns false if the application has to {@linkplain Builder#withoutListener serve this manager}. */
+    public boolean hasListener() {
+        return hasListener;
     }
 
     /** Returns the HTTP handler to mount at {@value RequestHandler#API_PREFIX}. It responds with 503 until ready. */
@@ -187,38 +227,20 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes when this manager first becomes ready. It fails with {@link UnavailableException}
-     * if the manager is closed before that.
-     */
-    public CompletableFuture<EmbeddedFabric> ready() {
-        return ready.copy();
-    }
-
-    /**
-     * Returns the in-process API for managing the cluster. Closing this manager also closes the API.
+     * Waits until this manager has first become ready, which needs a majority of the members.
      *
-     * @throws UnavailableException if the manager is starting or has stopped
+     * @throws FabricException of the type {@link ProblemType#UNAVAILABLE}, with the cause, if the manager stops, the time
+     *     passes or the thread is interrupted
      */
-    public EmbeddedFabric fabric() {
-        Status current = status;
-        EmbeddedFabric currentFabric = fabric;
-        if (currentFabric == null || current.phase() != Phase.READY) {
-            throw new UnavailableException("manager is unavailable: " + current.detail(), false, null);
+    public void awaitReady(Duration timeout) {
+        try {
+            ready.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException | InterruptedException e) {
+            if (e instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
+            throw new FabricException(ProblemType.UNAVAILABLE, "manager is not ready: " + status.detail(), e);
         }
-        return currentFabric;
-    }
-
-    /**
-     * Searches this manager's copy of the flow logs. This needs no quorum.
-     *
-     * @throws UnavailableException if the manager is starting or has stopped
-     */
-    public CompletionStage<FlowResult> queryFlows(FlowQuery query) {
-        RestService current = service;
-        if (current == null) {
-            throw new UnavailableException("manager is unavailable: " + status.detail(), false, null);
-        }
-        return current.context().flows().query(query);
     }
 
     public Status status() {
@@ -253,6 +275,18 @@ public final class EmbeddedManager implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        closeListener();
+    }
+
+    private synchronized void closeListener() {
+        try {
+            if (listener != null) {
+                listener.close();
+            }
+        } catch (Exception e) {
+            LOGGER.log(Level.WARNING, "Cannot stop the manager's HTTPS server", e);
+        }
+        listener = null;
     }
 
     private CompletionStage<RestResponse> handle(RestRequest request) {
@@ -277,37 +311,49 @@ public final class EmbeddedManager implements AutoCloseable {
         try (ManagerServer server = openWithRetry()) {
             Cluster cluster = server.fabric().view().cluster().orElseThrow();
             updateStatus(Phase.READY, "serving cluster " + cluster.id());
-            // Complete asynchronously, because the application's callbacks may block or close this manager.
-            var unused = ready.completeAsync(() -> Objects.requireNonNull(fabric));
+            ready.complete(null);
             stopReason = server.awaitStop() ? "removed from the cluster" : "replica halted: " + server.haltCause();
         } catch (InterruptedException e) {
             stopReason = "closed by the application";
+        } catch (IOException e) {
+            stopReason = String.valueOf(e.getMessage());
         } finally {
             updateStatus(Phase.STOPPED, stopReason);
             ready.completeExceptionally(new UnavailableException("manager is unavailable: " + stopReason, false, null));
         }
     }
 
-    private ManagerServer openWithRetry() throws InterruptedException {
+    private ManagerServer openWithRetry() throws InterruptedException, IOException {
         ManagerDependencies environment = new ManagerDependencies(
                 new ApplicationHttpServer(),
                 replication,
                 AgentLauncher::load,
                 InstantSource.system(),
-                line -> updateStatus(Phase.STARTING, line));
+                line -> updateStatus(Phase.STARTING, inTermsOfBuilder(line)));
         long backoffMillis = INITIAL_BACKOFF.toMillis();
         while (!closed) {
             try {
                 return open(environment);
             } catch (IOException | RuntimeException e) {
+                String problem = inTermsOfBuilder(Objects.toString(e.getMessage(), e.toString()));
+                if (!closed && !retriesStart) {
+                    throw new IOException(problem, e);
+                }
                 if (!closed) {
-                    updateStatus(Phase.STARTING, Objects.toString(e.getMessage(), e.toString()));
+                    updateStatus(Phase.STARTING, problem);
                     Thread.sleep(backoffMillis);
                     backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF.toMillis());
                 }
             }
         }
         throw new InterruptedException();
+    }
+
+    /** Replaces the advice that is meant for a standalone manager. */
+    private static String inTermsOfBuilder(String message) {
+        return message.replace("--replication-port", "replicationPort(…)")
+                .replace("--bind", "bind(…)")
+                .replace("'fabric server run --advertise HOST'", "self(…)");
     }
 
     private ManagerServer open(ManagerDependencies environment) throws IOException {
@@ -390,11 +436,9 @@ public final class EmbeddedManager implements AutoCloseable {
                 X509ExtendedKeyManager keyManager,
                 X509ExtendedTrustManager trust,
                 ServerSettings unused) {
-            EmbeddedFabric embedded = restService.context().api();
             if (authorizer != null) {
-                embedded.setAuthorizer(authorizer);
+                restService.context().api().setAuthorizer(authorizer);
             }
-            fabric = embedded;
             service = restService;
             tls.setCertificate(keyManager);
             return () -> {
@@ -409,12 +453,17 @@ public final class EmbeddedManager implements AutoCloseable {
         private static final int MIN_SECRET_LENGTH = 32;
 
         private final Path dataDirectory;
-        private final List<HostPort> members;
-        private final String secret;
+        private List<HostPort> members = List.of();
+
+        /** Until {@link #members} sets one, no other manager knows the secret, so none can join with it. */
+        private String secret = UUID.randomUUID().toString();
+
+        private boolean hasListener = true;
+        private boolean usesChannel;
         private List<Prefix> pools = List.of(Prefix.parse("10.120.0.0/16"));
         private @Nullable HostPort self;
         private @Nullable NodeName name;
-        private @Nullable InetSocketAddress bind;
+        private @Nullable HostPort bind;
         private int replicationPort = ServerSettings.DEFAULT_REPLICATION_PORT;
         private boolean tunnel;
         private @Nullable OtlpSettings otlp;
@@ -424,22 +473,47 @@ public final class EmbeddedManager implements AutoCloseable {
         private @Nullable Authorizer authorizer;
         private @Nullable X509ExtendedKeyManager certificate;
 
-        private Builder(Path dataDirectory, List<String> members, String secret) {
+        private Builder(Path dataDirectory) {
             this.dataDirectory = dataDirectory;
-            this.members = members.stream()
+        }
+
+        /**
+         * Makes this manager one of several. All start with the same configuration, in any order. A member without data
+         * joins the cluster of the others, replacing its previous identity if it has lost its disk. Only if all report that
+         * they have no cluster does the first member create one.
+         *
+         * @param addresses {@code HOST} or {@code HOST:PORT} (default port 7443) of the HTTPS servers of all 1 to 9
+         *     members, including this one, as reachable by agents and other members
+         * @param sharedSecret at least 32 random characters, identical on all members. Anyone who knows it can join as a
+         *     manager
+         * @throws IllegalArgumentException if an argument is invalid
+         */
+        public Builder members(List<String> addresses, String sharedSecret) {
+            List<HostPort> parsed = addresses.stream()
                     .map(Builder::parse)
                     .distinct()
                     .sorted(Comparator.comparing(HostPort::toString))
                     .toList();
-            this.secret = secret;
-            if (this.members.isEmpty() || this.members.size() > ClusterLimits.MAX_MANAGERS) {
+            if (parsed.isEmpty() || parsed.size() > ClusterLimits.MAX_MANAGERS) {
                 throw new IllegalArgumentException(
                         "the list of manager addresses must have 1 to " + ClusterLimits.MAX_MANAGERS + " entries");
             }
-            if (secret.length() < MIN_SECRET_LENGTH) {
+            if (sharedSecret.length() < MIN_SECRET_LENGTH) {
                 throw new IllegalArgumentException("the secret must be at least " + MIN_SECRET_LENGTH
                         + " characters long; generate one with 'openssl rand -hex 32'");
             }
+            members = parsed;
+            secret = sharedSecret;
+            return this;
+        }
+
+        /**
+         * Starts no HTTPS server. The application then registers the Javalin plugin, or mounts {@link #handler} in its own
+         * server and configures that with {@link #tls}.
+         */
+        public Builder withoutListener() {
+            hasListener = false;
+            return this;
         }
 
         private static HostPort parse(String member) {
@@ -447,28 +521,32 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         /**
-         * Sets this process's own address in the list of cluster members. Defaults to the member with a local address.
+         * Sets the {@code HOST} or {@code HOST:PORT} at which nodes reach this manager. Defaults to the member with a local
+         * address or, without {@link #members}, to this host's primary address and port 7443.
          */
         public Builder self(String member) {
             self = parse(member);
             return this;
         }
 
-        /** Sets the node name, which cannot be changed later. Defaults to a name derived from the host and port. */
+        /** Sets the node name, which cannot be changed later. Defaults to {@code manager} or, with {@link #members}, to a name derived from the address. */
         public Builder name(String label) {
             name = new NodeName(label);
             return this;
         }
 
         /** Sets the address pools used when bootstrapping a new cluster. Defaults to 10.120.0.0/16. */
-        public Builder pools(List<Prefix> prefixes) {
-            pools = List.copyOf(prefixes);
+        public Builder pools(String... prefixes) {
+            pools = Stream.of(prefixes).map(Prefix::parse).toList();
             return this;
         }
 
-        /** Sets the embedding application's HTTP listen address. Defaults to all interfaces and the member's port. */
-        public Builder bind(InetSocketAddress address) {
-            bind = address;
+        /**
+         * Sets the {@code HOST} or {@code HOST:PORT} (default port 7443) on which the manager listens. Defaults to the port of
+         * {@link #self}, on all interfaces unless that is a loopback address.
+         */
+        public Builder bind(String address) {
+            bind = parse(address);
             return this;
         }
 
@@ -488,8 +566,11 @@ public final class EmbeddedManager implements AutoCloseable {
          *
          * @throws IllegalArgumentException if there are more than 64 prefixes, or one contains all addresses
          */
-        public Builder trustedProxies(List<Prefix> prefixes) {
-            proxies = new ReverseProxySettings(proxies.publicUrl(), prefixes, proxies.proxyProtocolFrom());
+        public Builder trustedProxies(String... prefixes) {
+            proxies = new ReverseProxySettings(
+                    proxies.publicUrl(),
+                    ReverseProxySettings.parseProxies(List.of(prefixes)),
+                    proxies.proxyProtocolFrom());
             return this;
         }
 
@@ -499,8 +580,11 @@ public final class EmbeddedManager implements AutoCloseable {
          *
          * @throws IllegalArgumentException if there are more than 64 prefixes, or one contains all addresses
          */
-        public Builder proxyProtocolFrom(List<Prefix> prefixes) {
-            proxies = new ReverseProxySettings(proxies.publicUrl(), proxies.trustedProxies(), prefixes);
+        public Builder proxyProtocolFrom(String... prefixes) {
+            proxies = new ReverseProxySettings(
+                    proxies.publicUrl(),
+                    proxies.trustedProxies(),
+                    ReverseProxySettings.parseProxies(List.of(prefixes)));
             return this;
         }
 
@@ -529,7 +613,7 @@ public final class EmbeddedManager implements AutoCloseable {
 
         /**
          * Replicates through the application's JGroups channel, such as that of an embedded Infinispan, instead of a
-         * TCP port of its own. Call this on all members, before the channel connects. The application connects and
+         * TCP port of its own. It needs {@link #members}. Call this on all of them, before the channel connects. The application connects and
          * closes the channel as before. The manager starts only once the channel is connected, and should be closed
          * before it, so that it can hand over leadership.
          *
@@ -541,6 +625,7 @@ public final class EmbeddedManager implements AutoCloseable {
          */
         public Builder channel(JChannel applicationChannel) {
             replication = ReplicatedLogFactory.onChannel(applicationChannel);
+            usesChannel = true;
             return this;
         }
 
@@ -579,13 +664,49 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         /**
-         * Starts the manager on a background thread and returns immediately.
+         * Starts the manager, and returns when it is ready. With {@link #members}, it returns at once, because the others
+         * may start later; the start is then retried in the background, and {@link #status} reports what it waits for.
          *
+         * @throws FabricException if the manager cannot start, for example because its port is in use
          * @throws IllegalArgumentException if the local member cannot be determined, or a port or size is out of range
-         * @throws IllegalStateException if the application runs on the module path without the required JVM options
+         * @throws IllegalStateException if the application lacks the dependency {@code io.wgfabric:javalin-adapter} for
+         *     the listener, or runs on the module path without the required JVM options
          */
         public EmbeddedManager start() {
             ModulePathChecker.requireOpenPackages();
+            if (usesChannel && members.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "a shared channel connects several managers; list them with members(…)");
+            }
+            EmbeddedManager manager = new EmbeddedManager(this, findSelf());
+            if (hasListener) {
+                try {
+                    manager.listener = ManagerListener.load().listen(manager);
+                } catch (IOException e) {
+                    throw new FabricException(
+                            ProblemType.UNAVAILABLE,
+                            "cannot start the manager's HTTPS server: " + e.getMessage()
+                                    + "; free the port, or choose another with self(…)",
+                            e);
+                }
+            }
+            manager.thread.setDaemon(!hasListener);
+            manager.thread.start();
+            try {
+                if (members.isEmpty()) {
+                    manager.awaitReady(START_TIMEOUT);
+                }
+                return manager;
+            } catch (FabricException e) {
+                manager.close();
+                throw e;
+            }
+        }
+
+        private HostPort findSelf() {
+            if (members.isEmpty()) {
+                return self == null ? parse(HostPort.detectLocalAddress()) : self;
+            }
             List<HostPort> matches = members.stream()
                     .filter(member -> self == null ? members.size() == 1 || isLocal(member) : member.equals(self))
                     .toList();
@@ -593,10 +714,16 @@ public final class EmbeddedManager implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "cannot determine which of " + members + " is this manager; specify it with self(…)");
             }
-            EmbeddedManager manager = new EmbeddedManager(this, matches.get(0));
-            manager.thread.setDaemon(true);
-            manager.thread.start();
-            return manager;
+            return matches.get(0);
+        }
+
+        /** A manager keeps its name when its address changes. */
+        private String storedOrDefaultName(HostPort member) {
+            try {
+                return DataDirectory.settings(dataDirectory).name();
+            } catch (IOException e) {
+                return members.isEmpty() ? "manager" : defaultName(member);
+            }
         }
 
         private static boolean isLocal(HostPort member) {
@@ -615,14 +742,14 @@ public final class EmbeddedManager implements AutoCloseable {
         private ServerSettings settings(HostPort member) {
             // A member with a loopback address binds only that address, so that several can run on one machine.
             String host = bind != null
-                    ? bind.getHostString()
+                    ? bind.host()
                     : member.host().startsWith("127.") ? member.host() : ServerSettings.DEFAULT_BIND;
             return new ServerSettings(
-                    name != null ? name.text() : defaultName(member),
+                    name != null ? name.text() : storedOrDefaultName(member),
                     member.host(),
                     member.port(),
                     host,
-                    bind != null ? bind.getPort() : member.port(),
+                    bind != null ? bind.port() : member.port(),
                     replicationPort,
                     ServerSettings.DEFAULT_WIREGUARD_PORT,
                     ServerSettings.DEFAULT_WIREGUARD_PORT + 1,

@@ -3,17 +3,20 @@ package io.wgfabric.manager;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.ChangeEvent;
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.audit.ChangeEvent;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.internal.state.AuditLogCursor;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.audit.ChangeFeed;
 import io.wgfabric.manager.EmbeddedManager.Phase;
+import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
@@ -22,6 +25,8 @@ import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.security.KeyPair;
 import java.security.KeyStore;
@@ -29,7 +34,6 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
@@ -45,6 +49,43 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         return start(member(number, "disk", allMembers, SECRET));
     }
 
+    private static FabricStateView stateOf(EmbeddedManager manager) {
+        return InProcessTransport.contextOf(awaitReady(manager))
+                .fabric()
+                .freshView()
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Test
+    @Tag("slow")
+    void singleManagerIsReadyAfterItsStartAndCanGainAMember() throws IOException {
+        EmbeddedManager single = start(EmbeddedManager.builder(directory.resolve("disk1"))
+                .self(network + 1)
+                .withoutListener());
+        assertEquals(Phase.READY, single.status().phase());
+        ClusterId cluster = clusterOf(single);
+        stop(single);
+
+        EmbeddedManager first = start(member(1, "disk", allMembers.subList(0, 2), SECRET));
+        assertEquals(cluster, clusterOf(start(member(2, "disk", allMembers.subList(0, 2), SECRET))));
+        assertEquals(
+                "manager", awaitReady(first).cluster().status().manager().name().text());
+    }
+
+    @Test
+    void singleManagerReportsAFailedStartInTermsOfItsBuilder() throws IOException {
+        try (var occupied = new ServerSocket(0, 1, InetAddress.getByName(network + 1))) {
+            var builder = EmbeddedManager.builder(directory).self(network + 1).replicationPort(occupied.getLocalPort());
+            assertTrue(assertThrows(IllegalStateException.class, builder::start)
+                    .toString()
+                    .contains("io.wgfabric:javalin-adapter"));
+            assertTrue(assertThrows(FabricException.class, builder.withoutListener()::start)
+                    .toString()
+                    .contains("replicationPort(…)"));
+        }
+    }
+
     @Test
     @Tag("slow")
     void keepsOneClusterAcrossStartOrderRestartAndDiskLoss() throws IOException {
@@ -54,11 +95,7 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         EmbeddedManager second = start(2);
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));
-        AuditLogCursor cursor = second.fabric()
-                .audit()
-                .changesAfter(AuditLogCursor.START)
-                .join()
-                .next();
+        AuditLogCursor cursor = ChangeFeed.end(stateOf(second));
         stopAll();
         assertEquals(Phase.STOPPED, first.status().phase());
 
@@ -73,15 +110,9 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         second = start(2);
         assertEquals(
                 List.of(cluster, cluster, cluster), List.of(clusterOf(first), clusterOf(second), clusterOf(third)));
-        assertEquals(
-                3,
-                ((DefaultEmbeddedFabric) first.fabric())
-                        .fabric()
-                        .view()
-                        .managers()
-                        .size());
+        assertEquals(3, stateOf(first).managers().size());
         List<ChangeEvent> events =
-                first.fabric().audit().changesAfter(cursor).join().events();
+                ChangeFeed.after(stateOf(first), cursor).orElseThrow().events();
         assertEquals(
                 1,
                 events.stream()
@@ -103,9 +134,10 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         awaitStartingDetail(first, "2:7443 rejected the discovery request: shared secret mismatch");
         awaitStartingDetail(first, "3:7443 has a different member list");
         stop(first);
-        assertInstanceOf(
-                UnavailableException.class,
-                assertThrows(CompletionException.class, first.ready()::join).getCause());
+        assertEquals(
+                ProblemType.UNAVAILABLE,
+                assertThrows(FabricException.class, () -> first.awaitReady(TIMEOUT))
+                        .type());
         assertFalse(Files.exists(directory.resolve("disk1")), "the data directory should be removed");
     }
 
@@ -117,11 +149,7 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         EmbeddedManager manager = start(member(1, "disk", allMembers.subList(0, 1), SECRET)
                 .certificate(new ReloadableKeyManager(
                         keyPair.getPrivate(), applicationCertificate, TrustBundle.of(applicationCertificate))));
-        Cluster cluster = ((DefaultEmbeddedFabric) manager.ready().join())
-                .fabric()
-                .view()
-                .cluster()
-                .orElseThrow();
+        Cluster cluster = stateOf(manager).cluster().orElseThrow();
         ClusterTrustManager trust = new ClusterTrustManager(
                 Certificates.decode(cluster.caCertificate()), cluster.id(), any -> true, InstantSource.system());
         KeyStore store = KeyStore.getInstance("PKCS12");
@@ -152,8 +180,12 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
 
     @Test
     void rejectsInvalidSettingsImmediately() {
-        assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(directory, allMembers, "short"));
-        assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(directory, List.of(), SECRET));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> EmbeddedManager.builder(directory).members(allMembers, "short"));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> EmbeddedManager.builder(directory).members(List.of(), SECRET));
         assertThrows(IllegalArgumentException.class, member(4, "disk", allMembers, SECRET)::start);
     }
 }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.sun.net.httpserver.HttpsServer;
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +39,9 @@ abstract class EmbeddedManagerTestBase {
     Path directory;
 
     EmbeddedManager.Builder member(int number, String directoryPrefix, List<String> members, String secret) {
-        return EmbeddedManager.builder(directory.resolve(directoryPrefix + number), members, secret)
+        return EmbeddedManager.builder(directory.resolve(directoryPrefix + number))
+                .members(members, secret)
+                .withoutListener()
                 .self(network + number);
     }
 
@@ -68,14 +69,15 @@ abstract class EmbeddedManagerTestBase {
     static void awaitStartingDetail(EmbeddedManager manager, String expectedText) {
         await().atMost(TIMEOUT).until(() -> manager.status().detail(), detail -> detail.contains(expectedText));
         assertEquals(Phase.STARTING, manager.status().phase());
-        assertThrows(UnavailableException.class, manager::fabric);
+        assertThrows(FabricException.class, () -> manager.awaitReady(Duration.ZERO));
     }
 
-    static EmbeddedFabric awaitReady(EmbeddedManager manager) {
-        return manager.ready().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    static Fabric awaitReady(EmbeddedManager manager) {
+        manager.awaitReady(TIMEOUT);
+        return manager.as("test");
     }
 
     static ClusterId clusterOf(EmbeddedManager manager) {
-        return awaitReady(manager).clusterId();
+        return awaitReady(manager).cluster().status().cluster();
     }
 }

@@ -2,22 +2,22 @@ package io.wgfabric.spring;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.manager.EmbeddedManager.Phase;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Authorizer;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.peer.FabricPeer;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.aopalliance.intercept.MethodInterceptor;
-import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
@@ -25,6 +25,7 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
@@ -35,35 +36,29 @@ import org.springframework.util.ClassUtils;
 final class FabricManagerAutoConfiguration {
     @Bean
     @Lazy(false)
-    RunningManager fabricRunningManager(
+    EmbeddedManager fabricManager(
             FabricManagerProperties properties,
             ObjectProvider<Authorizer> authorizer,
             ObjectProvider<Consumer<EmbeddedManager.Builder>> customizers) {
-        return RunningManager.start(properties, builder -> {
+        return ManagerLauncher.start(properties, builder -> {
             authorizer.ifAvailable(builder::authorizer);
             customizers.orderedStream().forEach(customizer -> customizer.accept(builder));
         });
     }
 
-    @Bean(destroyMethod = "")
-    EmbeddedManager fabricManager(RunningManager running) {
-        return running.manager();
-    }
-
-    /** Returns a proxy, because the API exists only once a majority of the managers has started. */
-    @Bean(destroyMethod = "")
-    EmbeddedFabric embeddedFabric(EmbeddedManager manager) {
-        MethodInterceptor delegate = call -> AopUtils.invokeJoinpointUsingReflection(
-                AopUtils.isToStringMethod(call.getMethod()) ? manager : manager.fabric(),
-                call.getMethod(),
-                call.getArguments());
-        return ProxyFactory.getProxy(EmbeddedFabric.class, delegate);
+    /** The audit log records the changes through this bean under the application's name. */
+    @Bean
+    @ConditionalOnMissingBean
+    Fabric fabricApi(EmbeddedManager manager, Environment environment) {
+        String name = environment.getProperty("spring.application.name", "");
+        return manager.as(
+                name.isBlank() ? "application" : name.substring(0, Math.min(name.length(), Actor.MAX_LENGTH)));
     }
 
     /** A peer in the same application may need this manager both to join and to leave. */
     @Bean
     static AbstractDependsOnBeanFactoryPostProcessor fabricPeerDependsOnManager() {
-        return new AbstractDependsOnBeanFactoryPostProcessor(FabricPeer.class, "fabricRunningManager") {};
+        return new AbstractDependsOnBeanFactoryPostProcessor(FabricPeer.class, "fabricManager") {};
     }
 
     @Bean
@@ -95,15 +90,20 @@ final class FabricManagerAutoConfiguration {
     }
 
     static final class OnManagerEnabled implements Condition {
+        private static final List<String> REQUIRED_CLASSES =
+                List.of("io.wgfabric.manager.EmbeddedManager", "io.wgfabric.javalin.internal.JettyListener");
+
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             Binder binder = Binder.get(context.getEnvironment());
             boolean enabled = binder.bind("fabric.manager.enabled", Boolean.class)
                     .orElseGet(() -> FabricManagerProperties.isConfigured(binder));
-            if (enabled && !ClassUtils.isPresent("io.wgfabric.manager.EmbeddedManager", context.getClassLoader())) {
+            if (enabled
+                    && !REQUIRED_CLASSES.stream()
+                            .allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()))) {
                 throw new FabricStartupException(
-                        "The properties fabric.manager.* are set, but the manager is not on the class path",
-                        "Add the dependency io.wgfabric:fabric-manager.");
+                        "The properties fabric.manager.* are set, but the manager or its HTTPS server is not on the class path",
+                        "Add the dependency io.wgfabric:fabric-spring-boot-manager, with <type>pom</type>.");
             }
             return enabled;
         }

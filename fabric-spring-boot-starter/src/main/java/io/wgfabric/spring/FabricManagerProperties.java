@@ -13,12 +13,12 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The properties {@code fabric.manager.*}.
  *
- * @param enabled Whether the application embeds a manager. By default it does if a required property is set.
+ * @param enabled Whether the application embeds a manager. By default it does if data-directory, members or secret is set.
  * @param dataDirectory Directory for the cluster state and the manager's keys. Required.
- * @param members Addresses (HOST or HOST:PORT, default port 7443) of all managers, including this one. Required.
- * @param secret At least 32 random characters, the same on all managers. Required.
- * @param self This manager's entry in the members. By default, the one with a local address.
- * @param name Node name, which cannot be changed later. By default, derived from the address.
+ * @param members Addresses (HOST or HOST:PORT, default port 7443) of all managers, including this one. Not needed for a single manager.
+ * @param secret At least 32 random characters, the same on all managers. Required with members.
+ * @param self Address (HOST or HOST:PORT) at which nodes reach this manager. By default, the member with a local address, or the host's primary address.
+ * @param name Node name, which cannot be changed later. By default, "manager" or, with members, derived from the address.
  * @param bind Listen address (HOST or HOST:PORT, default port 7443). By default, the member's port on all interfaces.
  * @param publicUrl URL at which browsers reach this manager, for links and sign-in. By default, the member's address.
  * @param trustedProxies Addresses or subnets of proxies that terminate TLS and set X-Forwarded-For.

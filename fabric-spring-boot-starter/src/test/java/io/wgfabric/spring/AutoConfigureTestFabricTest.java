@@ -9,15 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.peer.ExposedPort;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.test.TestFabric;
@@ -35,6 +36,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -219,16 +221,20 @@ class AutoConfigureTestFabricTest {
     @Test
     void subnetRoutesAndUpstreamDomainsDoNotChooseTheNetwork() throws IOException {
         TestFabric fabric = context.getBean(TestFabric.class);
-        var replica = ((DefaultEmbeddedFabric) fabric.manager()).fabric();
+        var replica = InProcessTransport.contextOf(fabric.manager()).fabric();
         var subnets = List.of(Prefix.parse("192.168.7.0/24"));
         var upstream = new DnsUpstream("corp.example", List.of(Endpoint.parse("192.168.7.53:53")));
         for (Command command : List.of(
                 new AdvertiseRoutes(web.id(), subnets),
                 new ApproveRoutes(web.id(), subnets),
                 new SetDnsUpstream(upstream))) {
-            fabric.apply(
-                    (actor, request) -> replica.submit(actor, request, command).thenAccept(CommandOutcome::orThrow));
+            var request = new RequestId(UUID.randomUUID().toString());
+            replica.submit(Actor.application("test"), request, command)
+                    .toCompletableFuture()
+                    .join()
+                    .orThrow();
         }
+        fabric.awaitApplied();
         FabricPeer peer = context.getBean(FabricPeer.class);
         assertFalse(peer.isOverlayHost("192.168.7.2"));
         assertFalse(peer.isOverlayHost("db.corp.example"));

@@ -3,19 +3,17 @@ package io.wgfabric.spring;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Authorizer;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.audit.AuditQuery;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.javalin.internal.JettyListener;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
@@ -28,12 +26,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.BeansException;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -92,18 +88,15 @@ class ManagerAutoConfigurationTest {
 
         @Bean
         Consumer<EmbeddedManager.Builder> customizer() {
-            return builder -> builder.pools(List.of(Prefix.parse("10.99.0.0/16")));
+            return builder -> builder.pools("10.99.0.0/16");
         }
     }
 
     static class OwnPeer {
         @Bean
-        FabricPeer peer(EmbeddedFabric fabric) throws IOException {
-            var spec = CreateTokenRequest.builder().tags("shop").ephemeral(Duration.ofMinutes(5));
-            var request = new RequestId(UUID.randomUUID().toString());
-            var token = fabric.tokens().issue(Actor.application("shop"), request, spec.build());
-            String text = token.toCompletableFuture().join().text();
-            return FabricPeer.builder().name("shop").token(text).start();
+        FabricPeer peer(Fabric fabric) throws IOException {
+            var issued = fabric.tokens().issue(token -> token.tags("shop").ephemeral());
+            return FabricPeer.builder().name("shop").token(issued.token()).start();
         }
     }
 
@@ -116,25 +109,20 @@ class ManagerAutoConfigurationTest {
                         "spring.security.user.password=staff",
                         "management.endpoint.health.show-details=always",
                         "fabric.manager.data-directory=" + directory.resolve("m1"),
-                        "fabric.manager.members=" + HOST,
-                        "fabric.manager.secret=" + SECRET)
+                        "fabric.manager.self=" + HOST)
+                .properties(properties);
+    }
+
+    private SpringApplicationBuilder member(String members, String... properties) {
+        return application("fabric.manager.members=" + members, "fabric.manager.secret=" + SECRET)
                 .properties(properties);
     }
 
     private static String token(ApplicationContext context, String tag) {
-        var spec = CreateTokenRequest.builder()
-                .tags(tag)
-                .ephemeral(Duration.ofMinutes(5))
-                .build();
-        return context.getBean(EmbeddedFabric.class)
+        return context.getBean(Fabric.class)
                 .tokens()
-                .issue(
-                        Actor.application("test"),
-                        new RequestId(UUID.randomUUID().toString()),
-                        spec)
-                .toCompletableFuture()
-                .join()
-                .text();
+                .issue(token -> token.tags(tag).ephemeral())
+                .token();
     }
 
     private static HttpRequest.Builder request(String path) {
@@ -181,10 +169,10 @@ class ManagerAutoConfigurationTest {
         try (var context = application("fabric.manager=for-the-cli").run();
                 var peer = FabricPeer.builder().token(token(context, "web")).start()) {
             assertEquals("10.99.0.2", peer.addresses().get(0).getHostAddress());
-            assertInstanceOf(
-                    CommandRejectedException.class,
-                    assertThrows(CompletionException.class, () -> token(context, "vetoed"))
-                            .getCause());
+            assertEquals(
+                    ProblemType.NOT_ALLOWED,
+                    assertThrows(FabricException.class, () -> token(context, "vetoed"))
+                            .type());
             assertEquals(Map.of(), context.getBeansOfType(FabricPeer.class));
 
             assertEquals(
@@ -201,20 +189,34 @@ class ManagerAutoConfigurationTest {
         assertThrows(ConnectException.class, () -> new Socket(HOST, 7443).close());
     }
 
+    @ParameterizedTest
+    @CsvSource({"spring.application.name=shop, shop", "shop.unnamed=true, application"})
+    void recordsChangesUnderTheNameOfTheApplication(String property, String name) {
+        try (var context = application(property).web(WebApplicationType.NONE).run()) {
+            Fabric fabric = context.getBean(Fabric.class);
+            fabric.tokens().issue();
+
+            var query = new AuditQuery(null, name, null, "create-token", null, null, null, null);
+            assertEquals(1, fabric.audit().search(query).size());
+        }
+    }
+
     @Test
     void startsWithoutAMajorityAndBecomesHealthyWithOne() throws Exception {
-        String members = "fabric.manager.members=" + HOST + ",127.77.3.2";
-        try (var first = application(members, "fabric.manager.self=" + HOST, "fabric.manager.startup-wait=0s")
-                .run()) {
-            EmbeddedFabric fabric = first.getBean(EmbeddedFabric.class);
-            assertThrows(UnavailableException.class, fabric::clusterId);
+        String members = HOST + ",127.77.3.2";
+        try (var first = member(members, "fabric.manager.startup-wait=0s").run()) {
+            Fabric fabric = first.getBean(Fabric.class);
+            assertEquals(
+                    ProblemType.UNAVAILABLE,
+                    assertThrows(FabricException.class, fabric.cluster()::status)
+                            .type());
             var health = send(request("/actuator/health"));
             assertEquals(503, health.statusCode());
             assertTrue(
                     health.body().contains("\"fabricManager\"") && health.body().contains("127.77.3.2"), health.body());
             assertEquals(1, phase(first, "starting"));
 
-            try (var second = application(
+            try (var second = member(
                             members,
                             "fabric.manager.self=127.77.3.2",
                             "fabric.manager.data-directory=" + directory.resolve("m2"),
@@ -224,7 +226,8 @@ class ManagerAutoConfigurationTest {
                     .run()) {
                 await().until(() -> send(request("/actuator/health")).statusCode() == 200);
                 assertEquals(
-                        fabric.clusterId(), second.getBean(EmbeddedFabric.class).clusterId());
+                        fabric.cluster().status().cluster(),
+                        second.getBean(Fabric.class).cluster().status().cluster());
                 assertEquals(0, phase(first, "starting"));
             }
         }
@@ -274,7 +277,7 @@ class ManagerAutoConfigurationTest {
     })
     void explainsStartupFailuresWithoutTheSecret(String property, String advice, CapturedOutput output) {
         assertThrows(
-                BeansException.class, application("fabric.manager." + property).web(WebApplicationType.NONE)::run);
+                BeansException.class, member(HOST, "fabric.manager." + property).web(WebApplicationType.NONE)::run);
 
         assertTrue(output.getAll().contains("APPLICATION FAILED TO START")
                 && output.getAll().contains(advice));
@@ -287,17 +290,18 @@ class ManagerAutoConfigurationTest {
         assertThrows(ClassNotFoundException.class, () -> Class.forName("org.eclipse.jetty.ee10.servlet.ServletHolder"));
     }
 
-    @Test
-    void needsItsDependencyOnlyIfItIsConfigured() {
+    @ParameterizedTest
+    @ValueSource(classes = {EmbeddedManager.class, JettyListener.class})
+    void needsItsDependencyOnlyIfItIsConfigured(Class<?> missing) {
         var application = new SpringApplicationBuilder(FabricManagerAutoConfiguration.class)
                 .web(WebApplicationType.NONE)
-                .resourceLoader(new DefaultResourceLoader(new FilteredClassLoader(EmbeddedManager.class)))
+                .resourceLoader(new DefaultResourceLoader(new FilteredClassLoader(missing)))
                 .build();
 
         application
                 .run("--fabric.manager=m1", "--fabric.manager.port=tcp://10.0.0.1:7443")
                 .close();
         var failure = assertThrows(BeansException.class, () -> application.run("--fabric.manager.members[0]=m1"));
-        assertTrue(failure.getMostSpecificCause().toString().contains("io.wgfabric:fabric-manager"));
+        assertTrue(failure.getMostSpecificCause().toString().contains("io.wgfabric:fabric-spring-boot-manager"));
     }
 }

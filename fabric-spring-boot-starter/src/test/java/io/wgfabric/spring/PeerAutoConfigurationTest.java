@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.peer.FabricSocketFactory;
 import io.wgfabric.test.TestFabric;
@@ -24,7 +23,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -84,10 +82,10 @@ class PeerAutoConfigurationTest {
     }
 
     private String token() {
-        return fabric.token(CreateTokenRequest.builder()
-                .tags("orders")
-                .ephemeral(Duration.ofMinutes(5))
-                .build());
+        return fabric.manager()
+                .tokens()
+                .issue(token -> token.tags("orders").ephemeral())
+                .token();
     }
 
     private SpringApplicationBuilder application(String... properties) {

@@ -1,9 +1,9 @@
 package io.wgfabric.test;
 
 import com.sun.net.httpserver.HttpsServer;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
@@ -11,9 +11,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +18,11 @@ import org.jspecify.annotations.Nullable;
 /** An embedded manager and its HTTPS server on free loopback ports, which it keeps across restarts. Not thread-safe. */
 final class LoopbackManager {
     private static final Address HOST = Address.parse("127.0.0.1");
-    private static final List<Prefix> POOLS = List.of(Prefix.parse("10.120.0.0/16"), Prefix.parse("fd00:120::/64"));
 
     private record Running(EmbeddedManager manager, HttpsServer server, ExecutorService threads) {}
 
     private final Path directory;
-    private final String secret = UUID.randomUUID().toString();
+
     private int port;
     private int replicationPort;
     private @Nullable Running running;
@@ -35,7 +31,7 @@ final class LoopbackManager {
         this.directory = directory;
     }
 
-    /** Starts the manager in the background, unless it is running. */
+    /** Starts the manager, unless it is running. */
     void start() throws IOException {
         if (running != null) {
             return;
@@ -47,11 +43,18 @@ final class LoopbackManager {
             server = HttpsServer.create(new InetSocketAddress(HOST.toInetAddress(), port), 0);
             port = server.getAddress().getPort();
         }
-        EmbeddedManager manager = EmbeddedManager.builder(directory, List.of(HOST + ":" + port), secret)
-                .name("manager")
-                .pools(POOLS)
-                .replicationPort(replicationPort)
-                .start();
+        EmbeddedManager manager;
+        try {
+            manager = EmbeddedManager.builder(directory)
+                    .self(HOST + ":" + port)
+                    .withoutListener()
+                    .pools("10.120.0.0/16", "fd00:120::/64")
+                    .replicationPort(replicationPort)
+                    .start();
+        } catch (FabricException e) {
+            server.stop(0);
+            throw new IOException(e.getMessage(), e);
+        }
         running = new Running(manager, server, Executors.newCachedThreadPool());
         server.setExecutor(running.threads());
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
@@ -59,15 +62,8 @@ final class LoopbackManager {
         server.start();
     }
 
-    /** Returns why the manager is not ready, or empty if it is. */
-    Optional<String> problem() {
-        return Optional.of(manager().status())
-                .filter(status -> status.phase() != EmbeddedManager.Phase.READY)
-                .map(status -> "the manager is not ready: " + status.detail());
-    }
-
-    EmbeddedFabric fabric() {
-        return manager().fabric();
+    Fabric fabric() {
+        return manager().as("test-fabric");
     }
 
     private EmbeddedManager manager() {

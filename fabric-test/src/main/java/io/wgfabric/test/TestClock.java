@@ -5,8 +5,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A manually advanced clock for use with {@link io.wgfabric.core.EmbeddedFabric#inMemory(java.util.List,
- * InstantSource)}. Thread-safe.
+ * A manually advanced clock for use with {@link InMemoryFabric#clock}. Thread-safe.
  */
 public final class TestClock implements InstantSource {
     private volatile Instant now;

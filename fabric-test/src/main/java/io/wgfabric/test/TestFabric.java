@@ -1,30 +1,24 @@
 package io.wgfabric.test;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.manager.internal.policy.PolicyFile;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.CoreServices;
+import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -39,11 +33,11 @@ import java.util.function.Supplier;
  * }</pre>
  *
  * <p>A change returns once all peers have applied it, or throws an {@link IOException} after a minute. A rejected change
- * throws {@link io.wgfabric.api.CommandRejectedException}. Not thread-safe.
+ * throws {@link FabricException}. Not thread-safe.
  */
 @SuppressWarnings("exports") // The peer module is optional, so a caller requires it itself.
 public final class TestFabric implements Closeable {
-    private static final Actor ACTOR = Actor.application("test-fabric");
+
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final long POLL_MILLIS = 10;
 
@@ -70,25 +64,27 @@ public final class TestFabric implements Closeable {
         }
     }
 
-    private static void requireDependency(String artifact, String className) {
+    static void requireDependency(String artifact, String className) {
         try {
             Class.forName(className);
         } catch (ClassNotFoundException e) {
             throw new IllegalStateException(
-                    "TestFabric needs io.wgfabric:" + artifact + "; add it as a test dependency", e);
+                    "this test cluster needs io.wgfabric:" + artifact + "; add it as a test dependency", e);
         }
     }
 
     /** Starts a peer with an approved name and these tags. It is closed with the cluster. */
     public FabricPeer addPeer(String name, String... tags) throws IOException {
-        String token = token(
-                CreateTokenRequest.builder().name(new NodeName(name)).tags(tags).build());
+        String token = manager()
+                .tokens()
+                .issue(options -> options.name(name).tags(tags))
+                .token();
         return addPeer(FabricPeer.builder(directory.resolve("peer-" + peers.size()))
                 .name(name)
                 .token(token));
     }
 
-    /** Starts a peer with your own settings and a {@link #token}. It is closed with the cluster. */
+    /** Starts a peer with your own settings and a token from {@link #manager}. It is closed with the cluster. */
     public FabricPeer addPeer(FabricPeer.Builder builder) throws IOException {
         FabricPeer peer = builder.start();
         peers.add(peer);
@@ -96,42 +92,30 @@ public final class TestFabric implements Closeable {
         return peer;
     }
 
-    /** Issues a join token, such as for an application that starts its own peer. */
-    public String token(CreateTokenRequest spec) {
-        return TestPeer.await(manager().tokens().issue(ACTOR, newRequestId(), spec))
-                .text();
-    }
-
     /** Creates a service, which the peers with the tag can then {@linkplain FabricPeer#announce announce}. */
     public void addService(String name, String tag) throws IOException {
-        apply((actor, request) -> manager().services().set(actor, request, new NodeName(name), tag));
+        apply(fabric -> fabric.services().set(name, tag));
     }
 
     /** Replaces the access policy with the content of a policy file, in YAML or JSON. */
     public void setPolicy(String policy) throws IOException {
-        AccessPolicy parsed = PolicyFile.parse(policy.getBytes(StandardCharsets.UTF_8), "policy")
-                .policy();
-        apply((actor, request) -> manager().policy().set(actor, request, parsed, false));
+        apply(fabric -> fabric.policy().set(policy));
     }
 
     /**
      * Makes a change through {@link #manager}, and waits until all peers have applied it.
      *
      * <pre>{@code
-     * fabric.apply((actor, request) -> fabric.manager().nodes().approve(actor, request, web.id()));
+     * cluster.apply(fabric -> fabric.nodes().approve("web-1"));
      * }</pre>
      */
-    public void apply(BiFunction<Actor, RequestId, CompletionStage<?>> change) throws IOException {
-        TestPeer.await(change.apply(ACTOR, newRequestId()));
+    public void apply(Consumer<Fabric> change) throws IOException {
+        change.accept(manager());
         awaitApplied();
     }
 
-    private static RequestId newRequestId() {
-        return new RequestId(UUID.randomUUID().toString());
-    }
-
     /** Returns the API of the running manager. Call {@link #awaitApplied} after a change through it. */
-    public EmbeddedFabric manager() {
+    public Fabric manager() {
         return manager.fabric();
     }
 
@@ -143,7 +127,6 @@ public final class TestFabric implements Closeable {
     /** Ends an outage. */
     public void startManager() throws IOException {
         manager.start();
-        awaitResolved(manager::problem);
     }
 
     /** Waits until the peers from {@link #addPeer} have applied the current state of the cluster. */
@@ -156,8 +139,9 @@ public final class TestFabric implements Closeable {
     }
 
     private boolean isUpToDate(FabricPeer peer) {
-        var local = (DefaultEmbeddedFabric) manager();
-        Optional<Node> node = local.fabric().view().node(peer.id());
+        CoreServices local = InProcessTransport.contextOf(manager()).api();
+        FabricStateReplica replica = local.fabric();
+        Optional<Node> node = replica.view().node(peer.id());
         boolean isUp = peer.trafficProblem().isEmpty();
         return node.filter(Node::isActive).isPresent()
                 ? isUp && !peer.appliedRevision().isBefore(local.publishedRevision(peer.id()))

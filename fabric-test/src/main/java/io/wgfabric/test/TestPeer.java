@@ -1,27 +1,24 @@
 package io.wgfabric.test;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeSummary;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.api.nodes.NodeInfo;
 import java.security.SecureRandom;
+import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake peer that joins as a plain WireGuard node, with random keys and no interface. It always uses the same request
- * ID and keys, so a second join with the same token is a retry.
+ * A fake peer that joins as a plain WireGuard node, with random keys and no interface. It always uses the same
+ * idempotency key and WireGuard key, so a second join with the same token is a retry.
  */
 public final class TestPeer {
     private final NodeName name;
-    private final RequestId request = new RequestId(UUID.randomUUID().toString());
+    private final String idempotencyKey = UUID.randomUUID().toString();
     private final PublicKey key;
     private final @Nullable Endpoint endpoint;
 
@@ -55,30 +52,25 @@ public final class TestPeer {
     /**
      * Joins the cluster and returns the new node.
      *
-     * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
+     * @throws FabricException if the join is rejected
      */
-    public NodeSummary join(EmbeddedFabric fabric, String token) {
-        return await(fabric.nodes().joinPlain(request, token, name, key, endpoint));
+    public NodeInfo join(Fabric fabric, String token) {
+        return fabric.withIdempotencyKey(idempotencyKey)
+                .nodes()
+                .joinPlain(token, name.text(), key.toString(), Objects.toString(endpoint, null));
     }
 
     /**
-     * Issues a single-use join token for this name as the application {@code test-peer}, and joins with it.
+     * Issues a single-use join token for this name, and joins with it.
      *
-     * @throws io.wgfabric.api.CommandRejectedException if the token request or the join is rejected
+     * @throws FabricException if the token request or the join is rejected
      */
-    public NodeSummary join(EmbeddedFabric fabric) {
-        CreateTokenRequest spec = CreateTokenRequest.builder().name(name).build();
+    public NodeInfo join(Fabric fabric) {
         return join(
                 fabric,
-                await(fabric.tokens().issue(Actor.application("test-peer"), request, spec))
-                        .text());
-    }
-
-    static <T> T await(CompletionStage<T> stage) {
-        try {
-            return stage.toCompletableFuture().join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        }
+                fabric.withIdempotencyKey(idempotencyKey)
+                        .tokens()
+                        .issue(token -> token.name(name.text()))
+                        .token());
     }
 }

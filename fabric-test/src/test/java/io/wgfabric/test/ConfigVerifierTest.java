@@ -3,21 +3,15 @@ package io.wgfabric.test;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.configs.NodeConfig;
 import io.wgfabric.api.internal.state.SigningKeyType;
-import io.wgfabric.api.internal.state.Topology;
-import io.wgfabric.api.node.NodeSummary;
-import io.wgfabric.core.ConfigVerifier;
-import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
-import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.client.ConfigVerifier;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -29,14 +23,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ConfigVerifierTest extends InMemoryFabricTestBase {
-    private final NodeSummary box = join("box");
-    private final Bytes pin = await(fabric.configs().caPin());
+    private final NodeInfo box = join("box");
+    private final Bytes pin = fabric.configs().caPin();
     private final ConfigVerifier verifier = new ConfigVerifier(pin, box.id(), clock);
 
     private static void assertInvalid(ConfigVerifier verifier, String message, String text) {
-        var rejected = assertThrows(CommandRejectedException.class, () -> verifier.verify(text));
-        assertEquals(Reason.INVALID, rejected.rejection().reason());
-        assertTrue(rejected.rejection().message().contains(message), rejected::getMessage);
+        assertFails(ProblemType.INVALID, message, () -> verifier.verify(text));
     }
 
     private void assertAcceptsCurrent(ConfigVerifier candidate) {
@@ -64,7 +56,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
     void rejectsAlteredConfiguration() {
         String[] parts = config(box).signedText().split("\\.", -1);
         String payload = new String(Base64.getUrlDecoder().decode(parts[1]), UTF_8);
-        parts[1] = encode(payload.replace("10.20.0.1", "10.20.0.2"));
+        parts[1] = encode(payload.replace("10.20.0.2", "10.20.0.3"));
         assertInvalid(verifier, "altered", String.join(".", parts));
         assertAcceptsCurrent(verifier);
     }
@@ -87,10 +79,9 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
 
     @Test
     void rejectsConfigurationOfAnotherCluster() {
-        try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(POOL), clock)) {
-            String foreign = await(
-                            other.configs().get(new TestPeer("box").join(other).id()))
-                    .signedText();
+        try (Fabric other = InMemoryFabric.builder().pools(POOL).clock(clock).startAs("shop")) {
+            new TestPeer("box").join(other);
+            String foreign = other.configs().get("box").signedText();
             assertInvalid(verifier, "another cluster", foreign);
             assertAcceptsCurrent(verifier);
             assertInvalid(verifier, "not signed by this cluster", foreign);
@@ -101,14 +92,20 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
     void rejectsForgeryThatMerelyIncludesThePinnedCa() {
         KeyPair key = KeyPairs.generateEd25519();
         CertificateAuthority rogue =
-                CertificateAuthority.create(keyring.cluster(), KeyPairs.generateP256(), clock.instant());
-        X509Certificate signer = rogue.issueNetmapSigner(keyring.cluster(), 1, key.getPublic(), clock.instant());
+                CertificateAuthority.create(internals.keyring().cluster(), KeyPairs.generateP256(), clock.instant());
+        X509Certificate signer =
+                rogue.issueNetmapSigner(internals.keyring().cluster(), 1, key.getPublic(), clock.instant());
         String[] parts = new NetmapSigner(key.getPrivate(), signer, rogue.certificate())
-                .sign(Netmap.of(replica.view()).orElseThrow())
+                .sign(Netmap.of(internals.fabric().view()).orElseThrow())
                 .split("\\.", -1);
         String realCa = Base64.getEncoder()
-                .encodeToString(
-                        replica.view().cluster().orElseThrow().caCertificate().toArray());
+                .encodeToString(internals
+                        .fabric()
+                        .view()
+                        .cluster()
+                        .orElseThrow()
+                        .caCertificate()
+                        .toArray());
         parts[0] = encode(
                 new String(Base64.getUrlDecoder().decode(parts[0]), UTF_8).replace("\"]", "\",\"" + realCa + "\"]"));
         assertInvalid(verifier, "not signed by this cluster", String.join(".", parts));
@@ -116,8 +113,8 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
 
     @Test
     void rejectsConfigurationOfAnotherNode() {
-        NodeSummary hub = joinHub();
-        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        NodeInfo hub = joinHub();
+        fabric.mesh().update(settings -> settings.withTopology(Topology.HUB));
         String spoke = config(joinTenant("acme", "other")).signedText();
         assertInvalid(verifier, "another node", spoke);
         assertInvalid(new ConfigVerifier(pin, hub.id(), clock), "another node", spoke);
@@ -125,26 +122,26 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
 
     @Test
     void rejectsRetiredSigningKey() {
-        NetmapSigner stolen = keyring.signer();
+        NetmapSigner stolen = internals.keyring().signer();
         rotate(SigningKeyType.NETMAP);
-        submit(new RetireSigningKey(SigningKeyType.NETMAP, 1));
+        fabric.keys().retire("netmap", 1);
         assertAcceptsCurrent(verifier);
         assertInvalid(
                 verifier,
                 "signed with retired key version 1",
-                stolen.sign(Netmap.of(replica.view()).orElseThrow()));
+                stolen.sign(Netmap.of(internals.fabric().view()).orElseThrow()));
     }
 
     @Test
     void followsCaRotation() {
         rotate(SigningKeyType.CA);
         assertAcceptsCurrent(verifier);
-        assertAcceptsCurrent(new ConfigVerifier(await(fabric.configs().caPin()), box.id(), clock));
+        assertAcceptsCurrent(new ConfigVerifier(fabric.configs().caPin(), box.id(), clock));
 
-        submit(new RetireSigningKey(SigningKeyType.CA, 1));
+        fabric.keys().retire("ca", 1);
         assertAcceptsCurrent(verifier);
         assertNotEquals(pin, verifier.caPin());
-        assertEquals(await(fabric.configs().caPin()), verifier.caPin());
+        assertEquals(fabric.configs().caPin(), verifier.caPin());
         assertAcceptsCurrent(new ConfigVerifier(verifier.caPin(), box.id(), clock));
         assertInvalid(
                 new ConfigVerifier(pin, box.id(), clock),

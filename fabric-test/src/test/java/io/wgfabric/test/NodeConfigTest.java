@@ -5,33 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.configs.NodeConfig;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.AddDeviceRequest;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeSummary;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.core.internal.devices.DeviceService;
-import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
-import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
-import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
-import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
-import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
-import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
-import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
-import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
-import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -39,106 +22,71 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which nodes have a configuration, what it lists, and its wg-quick form. */
+/** Tests what a configuration lists, and its wg-quick form. */
 final class NodeConfigTest extends InMemoryFabricTestBase {
     private static final String KEY_FILE = "/etc/wireguard/wg0.key";
 
-    private Map<String, String> allowedIps(NodeSummary node) {
+    private Map<String, String> allowedIps(NodeInfo node) {
         return config(node).peers().stream()
                 .collect(Collectors.toMap(
                         peer -> peer.name().text(), peer -> peer.allowedIps().toString()));
     }
 
-    private void assertNoWgQuick(Reason reason, String text, NodeSummary node) {
+    private void assertNoWgQuick(ProblemType reason, String text, NodeInfo node) {
         NodeConfig config = config(node);
-        var rejected = assertThrows(CommandRejectedException.class, () -> config.toWgQuick(KEY_FILE));
-        assertEquals(reason, rejected.rejection().reason());
-        assertTrue(rejected.rejection().message().contains(text), rejected::getMessage);
+        assertFails(reason, text, () -> config.toWgQuick(KEY_FILE));
     }
 
-    private void approveRoute(NodeSummary router, String subnet) {
+    private void approveRoute(NodeInfo router, String subnet) {
         submit(new AdvertiseRoutes(router.id(), List.of(Prefix.parse(subnet))));
-        submit(new ApproveRoutes(router.id(), List.of(Prefix.parse(subnet))));
-    }
-
-    @Test
-    void onlyActiveNodesHaveAConfiguration() {
-        assertRejected(Reason.NODE_UNKNOWN, "not a member", fabric.configs().get(NodeId.of(7)));
-
-        var spec = CreateTokenRequest.builder().needsApproval().build();
-        NodeSummary box = new TestPeer("box")
-                .join(
-                        fabric,
-                        await(fabric.tokens().issue(SHOP, newRequestId(), spec)).text());
-        assertRejected(Reason.NODE_WRONG_STATE, "pending", fabric.configs().get(box.id()));
-        submit(new ApproveNode(box.id()));
-        assertEquals(box.addresses(), config(box).addresses());
-        submit(new QuarantineNode(box.id(), "suspicious"));
-        assertRejected(Reason.NODE_WRONG_STATE, "quarantined", fabric.configs().get(box.id()));
-        submit(new RemoveNode(box.id(), "returned"));
-        assertRejected(Reason.NODE_UNKNOWN, "box was removed", fabric.configs().get(box.id()));
-    }
-
-    @Test
-    void deviceHasNoConfiguration() {
-        joinHub();
-        var devices = new DeviceService(
-                replica, keyring, fabric.rejections(), new NodePresenceTracker(clock), view -> sealingKey);
-        await(devices.setGateways(
-                SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null, null)));
-        NodeName name = new NodeName("phone");
-        PublicKey key = PublicKey.parse("AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyA=");
-        await(devices.add(
-                SHOP, newRequestId(), new AddDeviceRequest(name, key, null, null, null, null, null, null), key));
-
-        NodeId phone = replica.view().node(name).orElseThrow().id();
-        assertRejected(Reason.NODE_WRONG_STATE, "device", fabric.configs().get(phone));
+        fabric.routes().approve(router.id().text(), List.of(subnet));
     }
 
     @Test
     void versionIsThatOfTheRead() {
-        NodeSummary box = join("box");
+        NodeInfo box = join("box");
         config(box);
-        await(fabric.tokens()
-                .issue(SHOP, newRequestId(), CreateTokenRequest.builder().build()));
-        assertEquals(replica.view().stateVersion(), config(box).version());
+        fabric.tokens().issue();
+        assertEquals(internals.fabric().view().stateVersion(), config(box).version());
     }
 
     @Test
     void meshNodeAcceptsEachAddressOnlyFromItsOwner() {
         joinHub();
-        NodeSummary box = join("box");
+        NodeInfo box = join("box");
         join("hidden");
-        NodeSummary router = join("router", "192.0.2.4");
+        NodeInfo router = join("router", "192.0.2.4");
         approveRoute(router, "192.168.7.0/24");
         approveRoute(join("exit", "192.0.2.5"), "0.0.0.0/0");
-        submit(new QuarantineNode(join("bad", "192.0.2.6").id(), "suspicious"));
+        fabric.nodes().quarantine(join("bad", "192.0.2.6").id().text(), "suspicious");
 
         assertEquals(
                 Map.of(
-                        "hub",
+                        "manager",
                         "[10.20.0.1/32]",
+                        "hub",
+                        "[10.20.0.2/32]",
                         "hidden",
-                        "[10.20.0.3/32]",
+                        "[10.20.0.4/32]",
                         "router",
-                        "[10.20.0.4/32, 192.168.7.0/24]",
+                        "[10.20.0.5/32, 192.168.7.0/24]",
                         "exit",
-                        "[10.20.0.5/32]"),
+                        "[10.20.0.6/32]"),
                 allowedIps(box));
     }
 
     @Test
     void spokeSeesOnlyItsHub() {
-        NodeSummary hub = joinHub();
-        NodeSummary box = join("box");
+        NodeInfo hub = joinHub();
+        NodeInfo box = join("box");
         join("other", "192.0.2.3");
-        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        fabric.mesh().update(settings -> settings.withTopology(Topology.HUB));
 
         NodeConfig config = config(box);
         assertEquals("""
                 [Interface]
                 # box, %s
-                Address = 10.20.0.2/32
+                Address = 10.20.0.3/32
                 ListenPort = 51820
                 MTU = 1420
                 PostUp = wg set %%i private-key /etc/wireguard/wg0.key
@@ -146,69 +94,70 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
                 [Peer]
                 # hub
                 PublicKey = %s
-                AllowedIPs = 10.20.0.0/16, 10.20.0.1/32
+                AllowedIPs = 10.20.0.0/16, 10.20.0.2/32
                 Endpoint = 192.0.2.1:51820
                 PersistentKeepalive = 25
-                """.formatted(config.version(), hub.publicKey()), config.toWgQuick(KEY_FILE));
-        assertEquals(Map.of("box", "[10.20.0.2/32]", "other", "[10.20.0.3/32]"), allowedIps(hub));
+                """.formatted(config.version(), hub.keys().main()), config.toWgQuick(KEY_FILE));
+        assertEquals(
+                Map.of("manager", "[10.20.0.1/32]", "box", "[10.20.0.3/32]", "other", "[10.20.0.4/32]"),
+                allowedIps(hub));
     }
 
     @Test
     void refusesWgQuickUnderAccessPolicy() {
-        NodeSummary box = join("box");
-        submit(new SetPolicy(new AccessPolicy(null, List.of(), null)));
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "access policy", box);
+        NodeInfo box = join("box");
+        fabric.policy().set(AccessPolicy.EMPTY);
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "access policy", box);
     }
 
     @Test
     void refusesWgQuickForEveryNodeOnceThereAreTenants() {
-        NodeSummary outsider = join("outsider");
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "tenants", joinTenant("acme", "box"));
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "tenants", outsider);
+        NodeInfo outsider = join("outsider");
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "tenants", joinTenant("acme", "box"));
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "tenants", outsider);
     }
 
     @Test
     void refusesWgQuickWithPresharedKeys() {
-        await(new PresharedKeyIssuer(replica, view -> sealingKey).set(SHOP, newRequestId(), true));
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "pre-shared keys", join("box"));
+        fabric.mesh().setPresharedKeys(true);
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "pre-shared keys", join("box"));
     }
 
     @Test
     void refusesWgQuickDuringKeyRotation() {
-        NodeSummary box = join("box");
-        NodeSummary other = joinAgent("other", "192.0.2.2");
-        submit(new RotateNodeKey(other.id()));
-        assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", box);
+        NodeInfo box = join("box");
+        NodeInfo other = joinAgent("other", "192.0.2.2");
+        fabric.keys().rotateNode(other.id().text());
+        assertNoWgQuick(ProblemType.ROTATION_WRONG_PHASE, "key rotation", box);
     }
 
     @Test
     void refusesWgQuickForNodeWithAgent() {
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "expect it to run an agent", joinAgent("box", "192.0.2.2"));
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "expect it to run an agent", joinAgent("box", "192.0.2.2"));
     }
 
     @Test
     void nodeCannotDeclareItselfPlain() {
         NodeEndpoints fixed = NodeEndpoints.fixedAt(List.of(), 51820);
         assertThrows(IllegalArgumentException.class, () -> joinRequest("token", fixed));
-        var update =
-                new UpdateNode(joinAgent("box", "192.0.2.2").id(), fixed, null);
+        var update = new UpdateNode(joinAgent("box", "192.0.2.2").id(), fixed, null);
         var rejected = assertThrows(CommandRejectedException.class, () -> submit(update));
         assertTrue(rejected.rejection().message().contains("cannot switch"), rejected::getMessage);
     }
 
     @Test
     void refusesKeyRotationOfPlainNode() {
-        var rotate = new RotateNodeKey(join("box").id());
-        var rejected = assertThrows(CommandRejectedException.class, () -> submit(rotate));
-        assertTrue(rejected.rejection().message().contains("plain WireGuard"), rejected::getMessage);
+        join("box");
+
+        assertFails(ProblemType.INVALID, "plain WireGuard", () -> fabric.keys().rotateNode("box"));
     }
 
     @Test
     void refusesWgQuickForNodesThatForward() {
-        NodeSummary router = join("router");
+        NodeInfo router = join("router");
         approveRoute(router, "192.168.7.0/24");
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "forwarding", router);
-        assertNoWgQuick(Reason.NODE_WRONG_STATE, "forwarding", joinHub());
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "forwarding", router);
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "forwarding", joinHub());
     }
 
     @ParameterizedTest

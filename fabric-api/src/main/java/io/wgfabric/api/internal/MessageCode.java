@@ -234,7 +234,7 @@ public enum MessageCode {
     SUFFIX_RELEASED_EARLY("; nodes released from quarantine too early: %s"),
     TIME_SET("from %s to %s%s"),
     TOO_MANY_REQUESTS("the cluster is handling too many requests; retry in a minute"),
-    REQUEST_ID_REUSED("this request ID was already used for a different request; use a new ID"),
+    REQUEST_ID_REUSED("this idempotency key was already used for a different request; use a new one"),
     LEVEL_NOT_RAISED_YET(
             "this request needs feature level %s, but the cluster is still upgrading from level %s; retry shortly"),
     LEVEL_NEEDS_UPGRADE(

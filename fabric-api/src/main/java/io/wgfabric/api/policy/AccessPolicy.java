@@ -4,6 +4,7 @@ import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.schema.AbsentIfEmpty;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,8 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The access control list (ACL) that decides which nodes may connect to which. Without a policy all traffic between
@@ -23,39 +24,41 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable. The constructor does not validate the policy; see {@link #inputError}.
  *
- * @param groups named lists of selectors, which cannot be nested; null if there are none
+ * @param groups named lists of selectors, which cannot be nested
  * @param rules at most {@value ClusterLimits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
- * @param tests at most {@value ClusterLimits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted;
- *     null for none
+ * @param tests at most {@value ClusterLimits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted
  */
 public record AccessPolicy(
-        @Nullable SortedMap<String, List<PolicySelector>> groups,
+        @AbsentIfEmpty SortedMap<String, List<PolicySelector>> groups,
         List<AccessRule> rules,
-        @Nullable List<AccessTest> tests) {
+        @AbsentIfEmpty List<AccessTest> tests) {
+
+    /** The policy without rules, which denies all traffic. */
+    public static final AccessPolicy EMPTY = new AccessPolicy(Collections.emptySortedMap(), List.of(), List.of());
 
     /**
      * An assertion that a policy allows or denies certain ports between sources and destinations.
      *
      * @param from the sources; the assertion must hold for each of them
      * @param to the destinations; the assertion must hold for each of them
-     * @param allow ports that must all be allowed; null for none
-     * @param deny ports that must all be denied; null for none
+     * @param allow ports that must all be allowed
+     * @param deny ports that must all be denied
      */
     public record AccessTest(
             PolicySelector from,
             PolicySelector to,
-            @Nullable List<PortRange> allow,
-            @Nullable List<PortRange> deny) {
+            @AbsentIfEmpty List<PortRange> allow,
+            @AbsentIfEmpty List<PortRange> deny) {
         public AccessTest {
-            allow = allow == null || allow.isEmpty() ? null : List.copyOf(allow);
-            deny = deny == null || deny.isEmpty() ? null : List.copyOf(deny);
+            allow = allow == null ? List.of() : List.copyOf(allow);
+            deny = deny == null ? List.of() : List.copyOf(deny);
         }
     }
 
     public AccessPolicy {
-        groups = groups == null || groups.isEmpty() ? null : Collections.unmodifiableSortedMap(copy(groups));
+        groups = groups == null ? Collections.emptySortedMap() : Collections.unmodifiableSortedMap(copy(groups));
         rules = List.copyOf(rules);
-        tests = tests == null || tests.isEmpty() ? null : List.copyOf(tests);
+        tests = tests == null ? List.of() : List.copyOf(tests);
     }
 
     private static SortedMap<String, List<PolicySelector>> copy(SortedMap<String, List<PolicySelector>> groups) {
@@ -74,12 +77,11 @@ public record AccessPolicy(
             return Optional.of(MessageCode.POLICY_TOO_MANY_RULES.with(
                     ClusterLimits.MAX_POLICY_RULES, ClusterLimits.MAX_POLICY_TESTS));
         }
-        SortedMap<String, List<PolicySelector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
-        for (String name : definedGroups.keySet()) {
+        for (String name : groups.keySet()) {
             if (!isValidGroupName(name)) {
                 return Optional.of(MessageCode.POLICY_GROUP_NAME_INVALID.with(name));
             }
-            if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == PolicySelector.Kind.GROUP)) {
+            if (groups.get(name).stream().anyMatch(member -> member.kind() == PolicySelector.Kind.GROUP)) {
                 return Optional.of(MessageCode.POLICY_GROUP_NESTED.with(name));
             }
         }
@@ -103,9 +105,7 @@ public record AccessPolicy(
         long selectorCount = rules.stream()
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
                 .mapToLong(selector -> selector.kind() == PolicySelector.Kind.GROUP
-                        ? definedGroups
-                                .getOrDefault(selector.value(), List.of())
-                                .size()
+                        ? groups.getOrDefault(selector.value(), List.of()).size()
                         : 1)
                 .sum();
         return selectorCount <= ClusterLimits.MAX_POLICY_SELECTORS
@@ -127,7 +127,7 @@ public record AccessPolicy(
     private Optional<Message> undefinedGroupError(Stream<PolicySelector> selectors) {
         return selectors
                 .filter(selector -> selector.kind() == PolicySelector.Kind.GROUP)
-                .filter(selector -> groups == null || !groups.containsKey(selector.value()))
+                .filter(selector -> !groups.containsKey(selector.value()))
                 .map(selector -> MessageCode.POLICY_GROUP_UNDEFINED.with(selector, selector, selector))
                 .findFirst();
     }
@@ -139,7 +139,7 @@ public record AccessPolicy(
     public Optional<Message> inputError() {
         return validationError()
                 .or(() -> tests().stream()
-                        .filter(test -> (test.allow() == null && test.deny() == null)
+                        .filter(test -> (test.allow().isEmpty() && test.deny().isEmpty())
                                 || expandGroups(List.of(test.from())).isEmpty()
                                 || expandGroups(List.of(test.to())).isEmpty())
                         .findFirst()
@@ -151,15 +151,13 @@ public record AccessPolicy(
         return Stream.of(
                         rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),
                         tests().stream().flatMap(test -> Stream.of(test.from(), test.to())),
-                        Stream.ofNullable(groups)
-                                .flatMap(groupMap -> groupMap.values().stream())
-                                .flatMap(List::stream))
+                        groups.values().stream().flatMap(List::stream))
                 .flatMap(stream -> stream);
     }
 
     /** Returns the selectors of the rules and groups. Those of tests grant nothing. */
     public Stream<PolicySelector> grantingSelectors() {
-        return new AccessPolicy(groups, rules, null).selectors();
+        return new AccessPolicy(groups, rules, List.of()).selectors();
     }
 
     /** Returns the node names that the rules and groups refer to, possibly with duplicates. */
@@ -187,14 +185,17 @@ public record AccessPolicy(
     public List<AccessRule> expandedRules() {
         List<AccessRule> expanded = new ArrayList<>();
         for (AccessRule rule : rules) {
-            expanded.add(new AccessRule(expandGroups(rule.from()), expandGroups(rule.to()), rule.ports()));
+            expanded.add(new AccessRule(
+                    expandGroups(rule.from()),
+                    expandGroups(rule.to()),
+                    rule.ports().orElse(null)));
         }
         return expanded;
     }
 
     /** Returns the given selectors with every group replaced by its members. */
     public List<PolicySelector> expandGroups(List<PolicySelector> selectors) {
-        if (groups == null) {
+        if (groups.isEmpty()) {
             return selectors;
         }
         return selectors.stream()
@@ -205,8 +206,67 @@ public record AccessPolicy(
                 .toList();
     }
 
-    @Override
-    public List<AccessTest> tests() {
-        return tests == null ? List.of() : tests;
+    /**
+     * Returns a copy that also allows connections to some ports. It returns this policy if that has the same rule.
+     *
+     * @param from a {@link PolicySelector}, such as {@code tag:web} or {@code node:db}
+     * @param ports at least one, such as {@code tcp/5432} or {@code icmp}
+     */
+    public AccessPolicy allow(String from, String to, String... ports) {
+        return withRule(new AccessRule(
+                parse(from), parse(to), Stream.of(ports).map(PortRange::parse).toList()));
+    }
+
+    /** Like {@link #allow}, for all ports and protocols. */
+    public AccessPolicy allowAllPorts(String from, String to) {
+        return withRule(new AccessRule(parse(from), parse(to), null));
+    }
+
+    /** Returns a copy with one more rule, unless this policy has it. A rule with a name replaces the rule of that name. */
+    public AccessPolicy withRule(AccessRule rule) {
+        List<AccessRule> changed = new ArrayList<>(rules);
+        changed.replaceAll(existing -> rule.name() != null && rule.name().equals(existing.name()) ? rule : existing);
+        if (!changed.contains(rule)) {
+            changed.add(rule);
+        }
+        return new AccessPolicy(groups, changed, tests);
+    }
+
+    /** Returns a copy without the rules that match a condition. */
+    public AccessPolicy withoutRules(Predicate<AccessRule> condition) {
+        return new AccessPolicy(
+                groups, rules.stream().filter(condition.negate()).toList(), tests);
+    }
+
+    /** Returns a copy in which a name stands for a list of selectors. */
+    public AccessPolicy withGroup(String name, String... members) {
+        SortedMap<String, List<PolicySelector>> changed = new TreeMap<>(groups);
+        changed.put(name, parse(members));
+        return new AccessPolicy(changed, rules, tests);
+    }
+
+    /** Returns a copy with a test that this and every later version of the policy allows a connection. */
+    public AccessPolicy expectAllowed(String from, String to, String port) {
+        return withTest(new AccessTest(
+                PolicySelector.parse(from), PolicySelector.parse(to), List.of(PortRange.parse(port)), List.of()));
+    }
+
+    /** Returns a copy with a test that this and every later version of the policy denies a connection. */
+    public AccessPolicy expectDenied(String from, String to, String port) {
+        return withTest(new AccessTest(
+                PolicySelector.parse(from), PolicySelector.parse(to), List.of(), List.of(PortRange.parse(port))));
+    }
+
+    private AccessPolicy withTest(AccessTest test) {
+        return tests.contains(test)
+                ? this
+                : new AccessPolicy(
+                        groups,
+                        rules,
+                        Stream.concat(tests.stream(), Stream.of(test)).toList());
+    }
+
+    private static List<PolicySelector> parse(String... selectors) {
+        return Stream.of(selectors).map(PolicySelector::parse).toList();
     }
 }

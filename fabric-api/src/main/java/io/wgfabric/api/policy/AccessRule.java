@@ -2,6 +2,7 @@ package io.wgfabric.api.policy;
 
 import io.wgfabric.api.net.PortRange;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -16,13 +17,10 @@ import org.jspecify.annotations.Nullable;
  *     printable characters, unique in the policy; null for none
  * @param from the sources that may open connections; at least one
  * @param to the destinations that they may connect to; at least one
- * @param ports the allowed ports, at least one; null for all ports and protocols
+ * @param ports the allowed ports, at least one; absent for all ports and protocols
  */
 public record AccessRule(
-        @Nullable String name,
-        List<PolicySelector> from,
-        List<PolicySelector> to,
-        @Nullable List<PortRange> ports) {
+        @Nullable String name, List<PolicySelector> from, List<PolicySelector> to, Optional<List<PortRange>> ports) {
     private static final Pattern NAME = Pattern.compile("(?! )[^\\p{Cc}\\u2028-\\u202e\\u2066-\\u2069]{1,64}");
 
     public AccessRule {
@@ -34,24 +32,24 @@ public record AccessRule(
         }
         from = List.copyOf(from);
         to = List.copyOf(to);
-        if (ports != null && ports.isEmpty()) {
+        ports = ports == null ? Optional.empty() : ports.map(List::copyOf);
+        if (ports.filter(List::isEmpty).isPresent()) {
             throw new IllegalArgumentException("'ports' is empty; list the ports to allow, or remove the rule");
         }
-        ports = ports == null ? null : List.copyOf(ports);
     }
 
-    /** Creates a rule without a name. */
+    /** Creates a rule without a name. Null stands for all ports and protocols. */
     public AccessRule(List<PolicySelector> from, List<PolicySelector> to, @Nullable List<PortRange> ports) {
-        this(null, from, to, ports);
+        this(null, from, to, Optional.ofNullable(ports));
     }
 
     /** Returns whether this rule allows every port in the given range. */
     public boolean allows(PortRange range) {
-        return ports == null || range.isCoveredBy(ports);
+        return ports.map(range::isCoveredBy).orElse(true);
     }
 
     @Override
     public String toString() {
-        return "from " + from + " to " + to + (ports == null ? "" : " on " + ports);
+        return "from " + from + " to " + to + ports.map(some -> " on " + some).orElse("");
     }
 }

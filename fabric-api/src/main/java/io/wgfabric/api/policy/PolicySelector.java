@@ -6,7 +6,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.nodes.NodeOwner;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;

@@ -2,11 +2,15 @@ package io.wgfabric.cli.apply;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.policy.FlowResult;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.identity.SignInApi.SessionInfo;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.tokens.TokenApi.IssuedToken;
 import io.wgfabric.cli.flows.FlowFormatter;
 import io.wgfabric.cli.identity.OperatorCredentialCommand;
 import io.wgfabric.cli.output.ConfirmationPrompt;
@@ -14,12 +18,8 @@ import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.policy.AccessPolicyCommand;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFileOption;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.CreateTokenResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.cli.tokens.TokenOptions;
 import io.wgfabric.manager.internal.policy.PolicyFile;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
-import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
@@ -105,7 +105,7 @@ public final class ApplyCommand extends AbstractApiCommand {
             for (int completed = 0; completed < steps.size(); completed++) {
                 try {
                     execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
-                } catch (FabricClientException | IOException e) {
+                } catch (FabricException | IOException e) {
                     String progress = completed + " of " + formatChangeCount(steps);
                     throw new IOException(
                             "change '" + lines.get(completed) + "' failed after " + progress + ": " + e.getMessage()
@@ -124,11 +124,10 @@ public final class ApplyCommand extends AbstractApiCommand {
 
     /** A failure is only a warning, because the new tags of thousands of nodes do not fit in one request. */
     private @Nullable FlowResult previewFlows(ConfigChangePlan plan) throws IOException {
-        RestFabricClient api = client.api();
+        Fabric api = client.api();
         Optional<FlowResult> denied = tryRead(
                 "the list of flows that would be denied",
-                () -> AccessPolicyCommand.deniedFlows(api, plan.changedPolicy(), plan.changedTags())
-                        .value());
+                () -> AccessPolicyCommand.deniedFlows(api, plan.changedPolicy(), plan.changedTags()));
         if (printer.isTable()) {
             denied.map(FlowFormatter::preview).ifPresent(printer.out()::print);
         }
@@ -140,7 +139,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     }
 
     private void requirePassingTests(PolicyFile file, String errorPrefix) throws IOException {
-        List<String> failures = client.api().testPolicy(file.policy()).value().failures();
+        List<String> failures = client.api().policy().test(file.policy()).failures();
         if (!failures.isEmpty()) {
             throw new IOException(errorPrefix + "the policy's tests failed: "
                     + failures.stream().map(file::locate).collect(Collectors.joining("; ")));
@@ -149,7 +148,7 @@ public final class ApplyCommand extends AbstractApiCommand {
 
     /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
     private void requireRetainedAdmin(ConfigChangePlan plan) throws IOException {
-        SessionInfo session = client.api().getSignInOptions().value().session();
+        SessionInfo session = client.api().signIn().session().orElse(null);
         String admin = OperatorRole.ADMIN.text();
         if (session == null || !session.role().equals(admin)) {
             throw new IOException("applying a file requires the admin role; select an admin credential with --context");
@@ -199,9 +198,11 @@ public final class ApplyCommand extends AbstractApiCommand {
             // The manager would count the lines of a failed test from the start of the section.
             requirePassingTests(set.file(), "");
             String text = set.file().text();
-            client.api()
-                    .setRawPolicy(
-                            text == null ? set.file().policy() : new ControlPlaneClient.YamlBody(text), false, null);
+            if (text == null) {
+                client.api().policy().set(set.file().policy());
+            } else {
+                client.api().policy().set(text);
+            }
         } else {
             ((ConfigChangePlan.RequestStep) step).request().accept(client.api());
         }
@@ -212,13 +213,13 @@ public final class ApplyCommand extends AbstractApiCommand {
      * Creates a join token and saves it to a file. Revokes it if saving fails, or later plans would count it as usable.
      */
     private Path createToken(CreateTokenRequest request) throws IOException {
-        CreateTokenResponse created = client.api().createToken(request).value();
+        IssuedToken created = client.api().tokens().issue(new TokenOptions(request));
         TokenId id = created.info().id();
         Path tokenFile = Objects.requireNonNull(secretsDir).resolve(id + ".token");
         try {
             AtomicFiles.write(tokenFile, (created.token() + "\n").getBytes(StandardCharsets.US_ASCII));
         } catch (IOException e) {
-            client.api().revokeToken(id.text(), false);
+            client.api().tokens().revoke(id.text());
             throw e;
         }
         return tokenFile;

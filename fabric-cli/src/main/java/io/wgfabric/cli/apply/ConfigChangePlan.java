@@ -2,30 +2,30 @@ package io.wgfabric.cli.apply;
 
 import static io.wgfabric.cli.apply.DeclarativeClusterConfig.orEmpty;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.identity.IdentityProviderSettings;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.UserSyntax;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.internal.state.DnsRecordType;
 import io.wgfabric.api.internal.state.DnsSettings;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.DnsConfig;
-import io.wgfabric.cli.apply.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.ServiceConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.policy.PolicyFile;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Duration;
@@ -59,7 +59,7 @@ final class ConfigChangePlan {
         String text();
     }
 
-    record RequestStep(String text, Consumer<RestFabricClient> request) implements Step {}
+    record RequestStep(String text, Consumer<Fabric> request) implements Step {}
 
     record SetPolicyStep(String text, PolicyFile file) implements Step {}
 
@@ -171,7 +171,11 @@ final class ConfigChangePlan {
         document.check(check, document.root(), path);
     }
 
-    private void addRequest(String text, Consumer<RestFabricClient> request) {
+    private static List<String> toStrings(List<?> values) {
+        return values.stream().map(Object::toString).toList();
+    }
+
+    private void addRequest(String text, Consumer<Fabric> request) {
         steps.add(new RequestStep(text, request));
     }
 
@@ -183,18 +187,18 @@ final class ConfigChangePlan {
             if (used.stream().anyMatch(pool::contains)) {
                 notes.add("pool " + pool + " is retained because it is in use; see 'fabric ipam list'");
             } else {
-                addRequest("- pool " + pool, api -> api.removePool(pool));
+                addRequest("- pool " + pool, api -> api.ipam().removePool(pool.toString()));
             }
         });
         desired.stream()
                 .distinct()
                 .filter(pool -> !live.pools.contains(pool))
-                .forEach(pool -> addRequest("+ pool " + pool, api -> api.addPool(pool)));
+                .forEach(pool -> addRequest("+ pool " + pool, api -> api.ipam().addPool(pool.toString())));
     }
 
     private void planAddresses(List<Prefix> pools, SortedMap<String, SortedSet<Address>> reservations) {
-        BiConsumer<String, Address> release = (name, address) ->
-                addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address));
+        BiConsumer<String, Address> release = (name, address) -> addRequest(
+                "- reservation " + address + " for " + name, api -> api.ipam().release(address.toString()));
         BiConsumer<String, Address> reserve = (name, address) -> {
             if (!live.nodes.containsKey(name)) {
                 check(() -> new NodeName(name).requireUnreserved(), "reservations", name);
@@ -202,7 +206,7 @@ final class ConfigChangePlan {
             recordGrant(name);
             addRequest(
                     "+ reservation " + address + " for " + name,
-                    api -> api.reserveAddress(address, new NodeName(name)));
+                    api -> api.ipam().reserve(name, address.toString()));
         };
         forEachMissing(live.reservations, reservations, release);
         planPools(pools, reservations);
@@ -221,7 +225,7 @@ final class ConfigChangePlan {
         return Objects.requireNonNull(live.nodes.get(name));
     }
 
-    private void addNodeUpdate(String name, String description, BiConsumer<RestFabricClient, String> request) {
+    private void addNodeUpdate(String name, String description, BiConsumer<Fabric, String> request) {
         String id = node(name).id().text();
         addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
     }
@@ -247,11 +251,11 @@ final class ConfigChangePlan {
     }
 
     /** Reads the node again, because a temporary tag that has ended since the plan would come back permanently. */
-    private static void setPermanentTags(RestFabricClient api, String id, Set<String> permanent) {
-        NodeInfo node = api.getNode(id).value();
+    private static void setPermanentTags(Fabric api, String id, Set<String> permanent) {
+        NodeInfo node = api.nodes().get(id);
         Set<String> tags = new HashSet<>(permanent);
         tags.addAll(CurrentClusterConfig.temporaryTags(node));
-        api.setTags(id, tags, node.etag());
+        api.nodes().setTags(id, tags, node.etag());
     }
 
     /** Plans a node's role in a hub-and-spoke network. Hubs are added before a topology change, removed after. */
@@ -268,29 +272,22 @@ final class ConfigChangePlan {
             if (hub) {
                 recordGrant(name);
             }
-            addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
+            addNodeUpdate(
+                    name, hub ? "hub" : "not a hub", (api, id) -> api.routes().setHub(id, hub));
         }
     }
 
-    private void planMesh(MeshConfig desired) {
-        if (!desired.toRequest().equals(live.mesh.toRequest())) {
+    private void planMesh(MeshSection desired) {
+        if (!desired.settings().equals(live.mesh.settings())) {
             addRequest(
-                    "~ mesh: topology " + desired.topology() + ", keys rotated "
-                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery())
-                            + (Objects.equals(desired.relayRate(), live.mesh.relayRate())
-                                    ? ""
-                                    : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default"))
-                            + (Objects.equals(desired.mtu(), live.mesh.mtu())
-                                    ? ""
-                                    : ", MTU " + Objects.toString(desired.mtu(), "default"))
-                            + (Objects.equals(desired.flowLogs(), live.mesh.flowLogs())
-                                    ? ""
-                                    : ", flow logs " + (desired.flowLogs() == null ? "off" : "on")),
-                    api -> api.setMesh(desired.toRequest(), null));
+                    "~ mesh: " + desired.describeChanges(live.mesh.settings()),
+                    api -> api.mesh().update(current -> desired.settings()));
         }
-        if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
-            boolean enabled = desired.presharedKeys() != null;
-            addRequest("~ mesh: pre-shared keys " + (enabled ? "on" : "off"), api -> api.setPresharedKeys(enabled));
+        boolean enabled = desired.presharedKeys();
+        if (enabled != live.mesh.presharedKeys()) {
+            addRequest(
+                    "~ mesh: pre-shared keys " + (enabled ? "on" : "off"),
+                    api -> api.mesh().setPresharedKeys(enabled));
         }
     }
 
@@ -310,13 +307,16 @@ final class ConfigChangePlan {
             }
             List<Prefix> retained = target.stream().filter(approved::contains).toList();
             if (retained.size() < approved.size()) {
-                addNodeUpdate(name, "routes " + retained, (api, id) -> api.approveRoutes(id, retained, false));
+                addNodeUpdate(
+                        name, "routes " + retained, (api, id) -> api.routes().approve(id, toStrings(retained)));
             }
             if (retained.size() < target.size()) {
                 recordGrant(name);
                 boolean sameSite = desired.sameSite() != null;
-                additions.add(() ->
-                        addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
+                additions.add(() -> addNodeUpdate(
+                        name,
+                        "routes " + target,
+                        (api, id) -> api.routes().approve(id, toStrings(target), sameSite, null)));
             }
         });
         additions.forEach(Runnable::run);
@@ -325,21 +325,22 @@ final class ConfigChangePlan {
     private void planServiceRemovals(SortedMap<String, ServiceConfig> desired) {
         live.services.keySet().stream()
                 .filter(name -> !desired.containsKey(name))
-                .forEach(name -> addRequest("- service " + name, api -> api.removeService(name)));
+                .forEach(name ->
+                        addRequest("- service " + name, api -> api.services().remove(name)));
     }
 
     private void planService(String name, ServiceConfig desired) {
         if (!desired.equals(live.services.get(name))) {
             addRequest(
                     (live.services.containsKey(name) ? "~" : "+") + " service " + name + ": tag " + desired.tag(),
-                    api -> api.setService(name, desired.tag()));
+                    api -> api.services().set(name, desired.tag()));
         }
     }
 
     private void planDns(DnsConfig desired) {
         if (!desired.domain().equals(live.dns.domain())) {
             check(() -> requireUnreservedDomain(desired.domain()), "dns", "domain");
-            addRequest("~ domain " + desired.domain(), api -> api.setDnsDomain(desired.domain()));
+            addRequest("~ domain " + desired.domain(), api -> api.dns().setDomain(desired.domain()));
         }
         SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
         Map<String, SortedSet<String>> retained = new TreeMap<>();
@@ -347,7 +348,7 @@ final class ConfigChangePlan {
             if (orEmpty(records.get(name)).containsAll(targets)) {
                 retained.put(name, targets);
             } else {
-                addRequest("- record " + name + " " + targets, api -> api.removeDnsRecords(name));
+                addRequest("- record " + name + " " + targets, api -> api.dns().removeRecords(name));
             }
         });
         List<DnsRecord> all = new ArrayList<>();
@@ -356,7 +357,7 @@ final class ConfigChangePlan {
         all.stream()
                 .filter(record -> !orEmpty(retained.get(record.name().text())).contains(record.target()))
                 // An SRV record can depend on an address record.
-                .sorted(Comparator.comparing(record -> record.type() == DnsRecord.Type.SRV))
+                .sorted(Comparator.comparing(record -> record.type() == DnsRecordType.SRV))
                 .forEach(record -> addRecord(record, all));
         Map<String, List<Endpoint>> upstreams = new TreeMap<>(orEmpty(live.dns.upstreams()));
         upstreams.replaceAll((domain, servers) -> List.of());
@@ -367,7 +368,12 @@ final class ConfigChangePlan {
                     check(() -> requireUnreservedDomain(domain), "dns", "upstreams", domain);
                 }
                 DnsUpstream upstream = new DnsUpstream(domain, servers);
-                addRequest("~ upstream " + domain + " " + servers, api -> api.setDnsUpstream(upstream));
+                addRequest(
+                        "~ upstream " + domain + " " + servers,
+                        api -> api.dns()
+                                .setUpstream(
+                                        upstream.domain(),
+                                        toStrings(upstream.servers()).toArray(String[]::new)));
             }
         });
     }
@@ -384,7 +390,9 @@ final class ConfigChangePlan {
             notes.add("DNS record " + record.name() + " is skipped: node " + host.get()
                     + " has not joined yet; apply again once it has");
         } else {
-            addRequest("+ record " + record.name() + " " + record.target(), api -> api.addDnsRecord(record));
+            addRequest(
+                    "+ record " + record.name() + " " + record.target(),
+                    api -> api.dns().addRecord(record.name().text(), record.target()));
         }
     }
 
@@ -417,7 +425,9 @@ final class ConfigChangePlan {
         missing.replaceAll(token -> token.withOwner(currentName(token.owner())));
         live.tokens.forEach((id, token) -> {
             if (!missing.remove(token)) {
-                addRequest("- token " + id + " " + describe(token), api -> api.revokeToken(id, false));
+                addRequest(
+                        "- token " + id + " " + describe(token),
+                        api -> api.tokens().revoke(id));
             }
         });
         missing.removeIf(this::hasAdmittedItsNode);
@@ -460,7 +470,9 @@ final class ConfigChangePlan {
         String summary = changes.entrySet().stream()
                 .map(change -> change.getValue() + " " + change.getKey())
                 .collect(Collectors.joining(", "));
-        addRequest("~ join rules: " + (changes.isEmpty() ? "reorder" : summary), api -> api.setJoinRules(desired));
+        addRequest(
+                "~ join rules: " + (changes.isEmpty() ? "reorder" : summary),
+                api -> api.signIn().setJoinRules(desired));
     }
 
     /** Plans the changes to operator credentials. They are immutable, so a change of access replaces the credential. */
@@ -493,14 +505,16 @@ final class ConfigChangePlan {
 
     private void revoke(String name, OperatorConfig config) {
         revokedOperators.add(name);
-        addRequest("- operator " + name + " (" + config.summary() + ")", api -> api.revokeOperator(name));
+        addRequest(
+                "- operator " + name + " (" + config.summary() + ")",
+                api -> api.operators().revoke(name));
     }
 
     private void planPolicy(@Nullable JsonNode desired, @Nullable PolicyFile file) {
         boolean exists = !live.policy.equals(DeclarativeClusterConfig.NONE);
         if (file == null) {
             if (desired != null && exists) {
-                addRequest("- policy", RestFabricClient::removePolicy);
+                addRequest("- policy", api -> api.policy().remove());
             }
             return;
         }
@@ -525,11 +539,12 @@ final class ConfigChangePlan {
         }
         SignInSection.describeLosses(desired, live).ifPresent(notes::add);
         if (desired.equals(DeclarativeClusterConfig.NONE)) {
-            addRequest("- sign-in", RestFabricClient::removeIdentityProvider);
+            addRequest("- sign-in", api -> api.signIn().removeProvider());
         } else {
             addRequest(
                     live.signIn.equals(DeclarativeClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",
-                    api -> api.setIdentityProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class)));
+                    api -> api.signIn()
+                            .setProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class)));
         }
     }
 }

@@ -1,37 +1,36 @@
 package io.wgfabric.cli.apply;
 
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.dns.DnsApi.DnsInfo;
+import io.wgfabric.api.dns.DnsApi.DnsNameInfo;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.identity.OperatorInfo;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.ipam.AddressAllocationInfo;
+import io.wgfabric.api.ipam.PoolUsage;
+import io.wgfabric.api.mesh.MeshApi.MeshStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.Provenance;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.nodes.TagGrant;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.DnsConfig;
-import io.wgfabric.cli.apply.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.ServiceConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.TokenConfig;
-import io.wgfabric.cli.mesh.RelayRateFormat;
 import io.wgfabric.cli.nodes.NodeCommand;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.tokens.TokenCommand;
-import io.wgfabric.manager.client.model.AddressAllocationInfo;
-import io.wgfabric.manager.client.model.DnsNameInfo;
-import io.wgfabric.manager.client.model.DnsResponse;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
-import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -39,7 +38,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -61,7 +59,7 @@ final class CurrentClusterConfig {
     /** The addresses that nodes, tokens or the devices' gateways use. */
     final SortedSet<Address> usedAddresses = new TreeSet<>();
 
-    final MeshConfig mesh;
+    final MeshSection mesh;
 
     final SortedMap<String, NodeInfo> nodes = new TreeMap<>();
 
@@ -80,15 +78,15 @@ final class CurrentClusterConfig {
     final Optional<String> policyText;
     final JsonNode signIn;
 
-    private final RestFabricClient client;
+    private final Fabric client;
     private @Nullable List<UserInfo> users;
 
-    CurrentClusterConfig(RestFabricClient client) {
+    CurrentClusterConfig(Fabric client) {
         this.client = client;
-        pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
-        client.listNodes().value().forEach(node -> nodes.put(node.name().text(), node));
+        pools = client.ipam().pools().stream().map(PoolUsage::pool).toList();
+        client.nodes().list().forEach(node -> nodes.put(node.name().text(), node));
         boolean hasDevices = nodes.values().stream().anyMatch(node -> node.device() != null);
-        for (AddressAllocationInfo row : client.listAddresses().value()) {
+        for (AddressAllocationInfo row : client.ipam().addresses()) {
             NodeName name = row.reservedFor();
             boolean ofGateways = GatewaySettings.RESERVED_NAME.equals(name);
             if (row.node() != null || row.token() != null || (ofGateways && hasDevices)) {
@@ -100,32 +98,27 @@ final class CurrentClusterConfig {
                         .add(row.address());
             }
         }
-        MeshResponse settings = client.getMesh().value();
-        mesh = new MeshConfig(
-                settings.topology(),
-                duration(settings.rotateEverySeconds()),
-                RelayRateFormat.format(settings.relayMbps()),
-                settings.mtu(),
-                settings.presharedKeys(),
-                settings.flowLogs());
-        dns = dnsConfig(client.getDns().value());
-        client.listServices()
-                .value()
+        MeshStatus status = client.mesh().get();
+        mesh = new MeshSection(status.settings(), status.presharedKeys());
+        dns = dnsConfig(client.dns().get());
+        client.services()
+                .list()
                 .forEach(service -> services.put(service.name().text(), new ServiceConfig(service.tag())));
-        List<TokenInfo> allTokens = client.listTokens().value();
+        List<TokenInfo> allTokens = client.tokens().list();
         Map<TokenId, String> owners = TokenCommand.ownerNames(client, allTokens);
         allTokens.stream()
                 .filter(token -> token.state().equals("valid"))
                 .sorted(Comparator.comparing(TokenInfo::expires).reversed())
                 .forEach(token -> tokens.put(token.id().text(), tokenConfig(token, owners.get(token.id()))));
-        joinRules = client.getJoinRules().value().items().stream()
+        joinRules = client.signIn().joinRules().items().stream()
                 .map(StoredJoinRule::rule)
                 .toList();
-        client.listOperators().value().forEach(this::addOperator);
-        JsonNode activePolicy = client.getPolicy().json();
+        client.operators().list().forEach(this::addOperator);
+        JsonNode activePolicy = ResponseJson.of(client.policy().get());
         policyText = activePolicy.optional("text").map(JsonNode::asString);
         policy = activePolicy.optional("policy").orElse(DeclarativeClusterConfig.NONE);
-        signIn = client.getIdentityProvider().json().optional("provider").orElse(DeclarativeClusterConfig.NONE);
+        signIn =
+                ResponseJson.of(client.signIn().provider()).optional("provider").orElse(DeclarativeClusterConfig.NONE);
     }
 
     private void addOperator(OperatorInfo operator) {
@@ -136,7 +129,8 @@ final class CurrentClusterConfig {
                 : duration(Duration.between(origin.created(), expires).toSeconds());
         operators.put(
                 operator.name(),
-                new OperatorConfig(operator.role(), operator.tags(), operator.owner(), ttl, origin.description()));
+                new OperatorConfig(
+                        operator.role(), operator.tags().orElse(null), operator.owner(), ttl, origin.description()));
         if (expires != null && expires.isBefore(Instant.now())) {
             expiredOperators.add(operator.name());
         }
@@ -144,7 +138,7 @@ final class CurrentClusterConfig {
 
     List<UserInfo> users() {
         if (users == null) {
-            users = client.listUsers().value();
+            users = client.users().list();
         }
         return users;
     }
@@ -202,14 +196,14 @@ final class CurrentClusterConfig {
     }
 
     static SortedSet<Prefix> approvedRoutes(NodeInfo node) {
-        return new TreeSet<>(Objects.requireNonNullElse(node.routing().routes(), List.<Prefix>of()));
+        return new TreeSet<>(node.routing().routes());
     }
 
     static List<Prefix> advertisedRoutes(NodeInfo node) {
-        return Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
+        return node.routing().advertisedRoutes();
     }
 
-    private static DnsConfig dnsConfig(DnsResponse response) {
+    private static DnsConfig dnsConfig(DnsInfo response) {
         SortedMap<String, SortedSet<String>> records = new TreeMap<>();
         for (DnsNameInfo name : response.names()) {
             if (!name.node()) {

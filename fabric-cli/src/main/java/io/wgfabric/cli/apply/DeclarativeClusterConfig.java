@@ -1,28 +1,24 @@
 package io.wgfabric.cli.apply;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.identity.IdentityProviderSettings;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
-import io.wgfabric.api.internal.state.JoinRule;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.cli.mesh.RelayRateFormat;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.policy.PolicyFile;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -30,7 +26,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -63,7 +58,7 @@ import tools.jackson.databind.node.StringNode;
 public record DeclarativeClusterConfig(
         @Nullable List<Prefix> pools,
         @Nullable SortedMap<String, SortedSet<Address>> reservations,
-        @Nullable MeshConfig mesh,
+        @Nullable MeshSection mesh,
         @Nullable SortedMap<String, NodeConfig> nodes,
         @Nullable DnsConfig dns,
         @Nullable SortedMap<String, ServiceConfig> services,
@@ -77,42 +72,6 @@ public record DeclarativeClusterConfig(
 
     private static final int MAX_BYTES = 2 << 20;
     private static final int MAX_INLINED_BYTES = 32 << 10;
-
-    /**
-     * Mesh-wide settings.
-     *
-     * @param rotateEvery the key rotation interval, such as {@code 30d}; null for never
-     * @param relayRate see {@link RelayRateFormat}; null for the default
-     * @param mtu the upper bound of the overlay MTU; null for the default
-     */
-    record MeshConfig(
-            String topology,
-            @Nullable String rotateEvery,
-            @Nullable String relayRate,
-            @Nullable Integer mtu,
-            @Nullable Boolean presharedKeys,
-            @Nullable Boolean flowLogs) {
-        MeshConfig {
-            Duration interval = rotateEvery == null ? null : TimeFormat.parseDuration(rotateEvery);
-            MeshSettings settings =
-                    new MeshSettings(Topology.parse(topology), interval, toMbps(relayRate), mtu, flowLogs);
-            Integer mbps = settings.relayMbps();
-            mtu = settings.mtu();
-            flowLogs = settings.flowLogs();
-            rotateEvery = normalizeDuration(rotateEvery);
-            relayRate = mbps == null ? null : RelayRateFormat.format(mbps);
-            presharedKeys = falseToNull(presharedKeys);
-        }
-
-        private static @Nullable Integer toMbps(@Nullable String rate) {
-            return rate == null ? null : RelayRateFormat.parse(rate);
-        }
-
-        ApiRequests.MeshSettingsRequest toRequest() {
-            return new ApiRequests.MeshSettingsRequest(
-                    topology, toSeconds(rotateEvery), toMbps(relayRate), mtu, flowLogs);
-        }
-    }
 
     /**
      * The desired settings of one node.
@@ -207,6 +166,7 @@ public record DeclarativeClusterConfig(
                     name,
                     description,
                     owner,
+                    null,
                     null);
         }
     }
@@ -270,6 +230,7 @@ public record DeclarativeClusterConfig(
         if (isEnabled(document, "signIn")) {
             tree.set("signIn", SignInSection.read(document, input));
         }
+        MeshSection.prepare(document);
         for (JsonNode rule : tree.path("joinRules")) {
             if (rule instanceof ObjectNode fields) {
                 inline(document, fields, "joinRules", "jwks", input);
@@ -351,6 +312,9 @@ public record DeclarativeClusterConfig(
                 .filter(entry -> entry.getValue().size() == 1)
                 .forEach(entry -> entry.setValue(entry.getValue().path("role")));
         SignInSection.formatDurations(tree.path("signIn"));
+        if (mesh != null) {
+            ((ObjectNode) tree).set("mesh", mesh.toFileTree());
+        }
         return tree;
     }
 

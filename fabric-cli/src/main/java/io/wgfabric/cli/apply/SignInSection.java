@@ -2,14 +2,15 @@ package io.wgfabric.cli.apply;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.identity.IdentityProviderSettings;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.InputFile;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.identity.ProviderSettingsMapper;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
@@ -41,16 +42,16 @@ final class SignInSection {
         }
         document.check(() -> parseDuration(fields, "signIn", MAX_UNCONFIRMED), fields, MAX_UNCONFIRMED);
         IdentityProviderSettings settings = document.convert(fields, IdentityProviderSettings.class);
-        document.check(settings::provider, document.root(), "signIn");
+        document.check(() -> ProviderSettingsMapper.toProvider(settings), document.root(), "signIn");
         document.check(() -> Optional.ofNullable(settings.ca()).ifPresent(ProviderTrustManager::context), fields, "ca");
         // Parsed from text like the cluster's settings, because an int node never equals a long node.
-        ObjectNode normalized =
-                (ObjectNode) Json.mapper().readTree(Json.write(IdentityProviderSettings.of(settings.provider())));
+        ObjectNode normalized = (ObjectNode) Json.mapper()
+                .readTree(Json.write(ProviderSettingsMapper.toSettings(ProviderSettingsMapper.toProvider(settings))));
         return settings.clientSecret() == null ? normalized : normalized.put(SECRET, settings.clientSecret());
     }
 
     /** Replaces a duration such as {@code 30d} with the API's number of seconds. */
-    private static void parseDuration(ObjectNode fields, String path, String name) {
+    static void parseDuration(ObjectNode fields, String path, String name) {
         JsonNode duration = fields.remove(name);
         if (duration == null) {
             return;
@@ -125,21 +126,17 @@ final class SignInSection {
 
     private static @Nullable IdentityProvider toProvider(JsonNode section) {
         return section.isObject()
-                ? Json.mapper()
-                        .treeToValue(section, IdentityProviderSettings.class)
-                        .provider()
+                ? ProviderSettingsMapper.toProvider(Json.mapper().treeToValue(section, IdentityProviderSettings.class))
                 : null;
     }
 
     /** Returns whether the cluster has the desired settings. Only a manager can compare the client secret. */
-    static boolean matches(JsonNode desired, JsonNode live, RestFabricClient api) {
+    static boolean matches(JsonNode desired, JsonNode live, Fabric api) {
         if (!desired.has(SECRET)) {
             return desired.equals(live);
         }
         return ((ObjectNode) desired).deepCopy().without(SECRET).equals(live)
-                && Boolean.FALSE.equals(
-                        api.compareIdentityProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class))
-                                .value()
-                                .changed());
+                && !api.signIn()
+                        .differsFromProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class));
     }
 }

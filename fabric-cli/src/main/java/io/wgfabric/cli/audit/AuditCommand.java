@@ -1,6 +1,12 @@
 package io.wgfabric.cli.audit;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.audit.AuditApi.AuditPage;
+import io.wgfabric.api.audit.AuditApi.AuditSearch;
+import io.wgfabric.api.audit.AuditEntryInfo;
+import io.wgfabric.api.audit.AuditQuery;
+import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -8,13 +14,7 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.OutputFiles;
-import io.wgfabric.core.AuditLog;
-import io.wgfabric.core.AuditVerifier;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.client.model.AuditEntryInfo;
-import io.wgfabric.manager.client.model.AuditPage.AuditSearchResponse;
-import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.core.internal.audit.AuditVerifier;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.ByteArrayOutputStream;
@@ -136,21 +136,19 @@ public final class AuditCommand extends AbstractApiCommand {
         } else if (follow) {
             follow();
         } else if (filters != null) {
-            search(filters.toQuery());
+            search(filters.toQuery(nodeLog));
         } else {
             list();
         }
     }
 
     private void list() throws IOException {
-        ManagerResponse<AuditPage> page = client.api().readAuditLog(nodeLog, after, limit);
-        printer.print(page.json().path("items"), () -> table(page.value().items(), printer.isWide()));
+        AuditPage page = client.api().audit().read(nodeLog, after, limit);
+        printer.print(ResponseJson.of(page).path("items"), () -> table(page.items(), printer.isWide()));
     }
 
-    private void search(AuditLog.Query query) throws IOException {
-        AuditSearchResponse found = client.api()
-                .searchAuditLog(nodeLog ? query.nodeLog(true) : query, null, limit)
-                .value();
+    private void search(AuditQuery query) throws IOException {
+        AuditSearch found = client.api().audit().search(query, null, limit);
         List<AuditEntryInfo> entries = new ArrayList<>(found.items());
         Collections.reverse(entries);
         printer.printValue(entries, () -> entries.isEmpty() ? NO_MATCHES : table(entries, printer.isWide()));
@@ -190,7 +188,7 @@ public final class AuditCommand extends AbstractApiCommand {
 
     /** The hashes cover an entry's message, not its text, which may have been edited or reworded. */
     private void warnIfDetailDiffers(AuditLogReader.ExportLine line) {
-        AuditEntry entry = line.entry().toEntry();
+        AuditEntry entry = AuditEntry.of(line.entry());
         if (!entry.detail().equals(line.entry().detail())) {
             Objects.requireNonNull(spec)
                     .commandLine()
@@ -204,7 +202,7 @@ public final class AuditCommand extends AbstractApiCommand {
     private void follow() throws IOException {
         AuditLogReader reader = new AuditLogReader(
                 nodeLog, cursorFile != null ? readCursor(cursorFile) : after == null ? tailCursor() : after);
-        AuditLog.Query query = filters == null ? AuditLog.Query.ALL : filters.toQuery();
+        AuditQuery query = filters == null ? AuditQuery.ALL : filters.toQuery(nodeLog);
         int failures = 0;
         try {
             while (!Thread.currentThread().isInterrupted()) {
@@ -212,7 +210,7 @@ public final class AuditCommand extends AbstractApiCommand {
                     reader.readToEnd(client.api(), line -> printIfMatches(line, query));
                     saveCursor(reader);
                     failures = 0;
-                } catch (FabricClientException e) {
+                } catch (FabricException e) {
                     failures++;
                     if (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES) {
                         throw e;
@@ -251,13 +249,13 @@ public final class AuditCommand extends AbstractApiCommand {
      */
     private long tailCursor() throws IOException {
         List<AuditEntryInfo> items =
-                client.api().readAuditLog(nodeLog, null, limit).value().items();
+                client.api().audit().read(nodeLog, null, limit).items();
         return items.isEmpty() ? 0 : items.get(0).number() - 1;
     }
 
-    private void printIfMatches(AuditLogReader.ExportLine line, AuditLog.Query query) {
-        AuditEntry entry = line.entry().toEntry();
-        if (!query.matches(entry)) {
+    private void printIfMatches(AuditLogReader.ExportLine line, AuditQuery query) {
+        AuditEntry entry = AuditEntry.of(line.entry());
+        if (!entry.matches(query)) {
             return;
         }
         String text = entry.number() + "  " + entry.time() + "  " + entry.actorLabel() + "  " + entry.action() + "  "
@@ -277,8 +275,8 @@ public final class AuditCommand extends AbstractApiCommand {
                 entries.stream().map(AuditEntryInfo::nodeLog).distinct().count() > 1;
         TextTable table = TextTable.of(header);
         for (AuditEntryInfo entry : entries) {
-            String actor = entry.toEntry().actorLabel();
-            String subject = entry.toEntry().subjectLabel();
+            String actor = AuditEntry.of(entry).actorLabel();
+            String subject = AuditEntry.of(entry).subjectLabel();
             String number = (hasBothLogs && entry.nodeLog() ? "node:" : "") + entry.number();
             List<Object> row = new ArrayList<>(List.of(number, entry.time(), actor));
             Stream.of(entry.actor().remoteAddress(), entry.action(), subject, entry.outcome(), entry.detail())
@@ -338,18 +336,11 @@ public final class AuditCommand extends AbstractApiCommand {
                 description = "Only entries before this age or time.")
         private @Nullable Instant until;
 
-        AuditLog.Query toQuery() {
+        AuditQuery toQuery(boolean nodeLog) {
             if (since != null && until != null && !since.isBefore(until)) {
                 throw new IllegalArgumentException("--since must be before --until");
             }
-            return AuditLog.Query.ALL
-                    .text(text)
-                    .actor(actor)
-                    .subject(subject)
-                    .action(action)
-                    .rejected(rejected)
-                    .since(since)
-                    .until(until);
+            return new AuditQuery(text, actor, subject, action, rejected, nodeLog ? true : null, since, until);
         }
     }
 

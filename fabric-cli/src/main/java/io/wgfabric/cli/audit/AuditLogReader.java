@@ -1,11 +1,12 @@
 package io.wgfabric.cli.audit;
 
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.audit.AuditApi.AuditPage;
+import io.wgfabric.api.audit.AuditEntryInfo;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.cli.support.InputFile;
-import io.wgfabric.core.AuditVerifier;
-import io.wgfabric.manager.client.model.AuditEntryInfo;
-import io.wgfabric.manager.client.model.AuditPage;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.core.internal.audit.AuditVerifier;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -41,10 +42,10 @@ final class AuditLogReader {
     /**
      * Reads and verifies audit entries up to the latest. After a failure, the next call resumes where this one stopped.
      */
-    void readToEnd(RestFabricClient client, Consumer<ExportLine> handler) throws BrokenChainException {
+    void readToEnd(Fabric client, Consumer<ExportLine> handler) throws BrokenChainException {
         AuditPage page;
         do {
-            page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();
+            page = client.audit().read(nodeLog, cursor, PAGE_SIZE);
             Bytes previousHash = page.previousHash();
             for (AuditEntryInfo entry : page.items()) {
                 verifyAndHandle(new ExportLine(previousHash, entry), handler);
@@ -71,7 +72,7 @@ final class AuditLogReader {
     }
 
     private void verifyAndHandle(ExportLine line, Consumer<ExportLine> handler) throws BrokenChainException {
-        String error = verifier.check(line.previousHash(), line.entry().toEntry());
+        String error = verifier.check(line.previousHash(), AuditEntry.of(line.entry()));
         if (error != null) {
             throw new BrokenChainException("audit log verification failed: " + error);
         }

@@ -34,6 +34,7 @@ public final class CdsTrainingRun {
     private static final List<String> MODULES = List.of(
             "fabric-api",
             "fabric-protocol",
+            "fabric-client",
             "fabric-core",
             "fabric-jgroups",
             "fabric-agent",

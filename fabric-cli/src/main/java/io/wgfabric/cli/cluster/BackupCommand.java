@@ -45,7 +45,7 @@ public final class BackupCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         OutputFiles.requireCreatable(file);
         byte[] bytes;
-        try (InputStream in = client.api().openBackup()) {
+        try (InputStream in = client.api().cluster().backup()) {
             bytes = readWithTimeout(in);
         }
         Backup.Header header = Backup.parse(bytes).header();

@@ -2,14 +2,14 @@ package io.wgfabric.cli.cluster;
 
 import static io.wgfabric.cli.output.TableCellFormatter.text;
 
+import io.wgfabric.api.cluster.ClusterStatus;
+import io.wgfabric.api.cluster.ClusterStatus.ManagerInfo;
+import io.wgfabric.api.cluster.ClusterStatus.RaftInfo;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
-import io.wgfabric.manager.client.model.StatusResponse.RaftInfo;
-import io.wgfabric.manager.client.model.StatusResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,10 +30,10 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
 
     @Override
     protected void run() throws IOException {
-        watchOption.show(printer, () -> client.api().getStatus(), status -> format(status, printer.isWide()));
+        watchOption.show(printer, () -> client.api().cluster().status(), status -> format(status, printer.isWide()));
     }
 
-    static String format(StatusResponse status, boolean wide) {
+    static String format(ClusterStatus status, boolean wide) {
         List<ManagerInfo> managers = TableCellFormatter.sortedByName(status.managers(), ManagerInfo::name);
         StringBuilder out = new StringBuilder();
         appendField(out, "Cluster", status.cluster());
@@ -74,7 +74,7 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         if (status.exportProblem() != null) {
             appendField(out, "Log export", status.exportProblem());
         }
-        StatusResponse.PolicyProblems policy = status.policy();
+        ClusterStatus.PolicyProblems policy = status.policy();
         if (policy != null) {
             policy.failedTests().forEach(failure -> appendField(out, "Policy", failure));
             policy.unmatchedSelectors().forEach(selector -> appendField(out, "Policy", "no node matches " + selector));

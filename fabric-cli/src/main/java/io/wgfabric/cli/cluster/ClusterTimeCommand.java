@@ -1,13 +1,13 @@
 package io.wgfabric.cli.cluster;
 
+import io.wgfabric.api.cluster.ClusterApi.TimeCorrection;
+import io.wgfabric.api.cluster.ClusterStatus;
+import io.wgfabric.api.cluster.ClusterStatus.ClusterTimeInfo;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.client.model.ClusterTimeInfo;
-import io.wgfabric.manager.client.model.StatusResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
@@ -27,15 +27,14 @@ public final class ClusterTimeCommand {
     static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            ManagerResponse<StatusResponse> response = client.api().getStatus();
-            StatusResponse status = response.value();
+            ClusterStatus status = client.api().cluster().status();
             ClusterTimeInfo time = status.time();
 
             String text = "Cluster   " + time.stateTime() + "\nManagers  " + TableCellFormatter.text(time.clusterTime())
                     + "\nOffset    " + TableCellFormatter.text(time.offsetMillis()) + " ms on "
                     + status.manager().name() + '\n'
                     + (time.warning() == null ? "" : "Problem   " + time.warning() + '\n');
-            printer.print(response.json().path("time"), () -> text);
+            printer.print(ResponseJson.of(status).path("time"), () -> text);
         }
     }
 
@@ -50,10 +49,10 @@ public final class ClusterTimeCommand {
     static final class SetCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().resetTime(), SetCommand::format);
+            printer.print(client.api().cluster().resetTime(), SetCommand::format);
         }
 
-        private static String format(SetTimeResponse response) {
+        private static String format(TimeCorrection response) {
             StringBuilder out = new StringBuilder(
                     "Changed the cluster time from " + response.before() + " to " + response.now() + '\n');
             for (NodeName name : response.releasedEarly()) {

@@ -2,12 +2,14 @@ package io.wgfabric.cli.devices;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceApi;
+import io.wgfabric.api.devices.DeviceApi.GatewayList;
+import io.wgfabric.api.devices.DeviceConfig;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.AddDeviceRequest;
-import io.wgfabric.api.node.DeviceConfig;
-import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.nodes.NodeInfo.DeviceState;
 import io.wgfabric.cli.migration.ImportCommand;
 import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.nodes.NodeRemovalCommand;
@@ -20,14 +22,9 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.OutputFiles;
-import io.wgfabric.core.internal.devices.DeviceMessages.GatewayList;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
-import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.devices.QrImage;
-import io.wgfabric.manager.internal.devices.WireGuardClientConfigWriter.Platform;
 import io.wgfabric.manager.internal.devices.WireGuardClientConfigWriter;
+import io.wgfabric.manager.internal.devices.WireGuardClientConfigWriter.Platform;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
@@ -145,16 +142,11 @@ public final class DeviceCommand {
             }
             List<Path> paths = outputPaths();
             PrivateKey privateKey = PrivateKey.generate(new SecureRandom());
-            AddDeviceRequest request = new AddDeviceRequest(
-                    new NodeName(name),
-                    publicKey == null ? privateKey.publicKey() : PublicKey.parse(publicKey),
-                    tags,
-                    routes.stream().map(Prefix::parse).toList(),
-                    sameSite,
-                    ttl == null ? null : ttl.toSeconds(),
-                    useExitNode,
-                    ipv4Only);
-            DeviceConfig config = client.api().addDevice(request).value().config();
+            String key = publicKey == null ? privateKey.publicKey().toString() : publicKey;
+            DeviceConfig config = client.api()
+                    .devices()
+                    .add(name, options -> configure(options.publicKey(key)))
+                    .config();
             List<String> contents =
                     new WireGuardClientConfigWriter(config, publicKey == null ? privateKey : null).render(platform);
             for (int i = 0; i < paths.size(); i++) {
@@ -171,7 +163,7 @@ public final class DeviceCommand {
                             ? "Save its configuration now; it cannot be shown again."
                             : "Copy " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
                                     + " to the device."));
-            Objects.requireNonNullElse(config.warnings(), List.<String>of()).forEach(printer::progress);
+            config.warnings().forEach(printer::progress);
             if (outputFile != null
                     && platform == Platform.ANY
                     && !WireGuardClientConfigWriter.isValidFileName(String.valueOf(outputFile.getFileName()))) {
@@ -192,6 +184,22 @@ public final class DeviceCommand {
                 NodeName name,
                 List<Address> addresses,
                 @Nullable String file) {}
+
+        private void configure(DeviceApi.Options options) {
+            options.tags(tags.toArray(String[]::new)).routes(routes.toArray(String[]::new));
+            if (sameSite) {
+                options.standby();
+            }
+            if (ttl != null) {
+                options.ttl(ttl);
+            }
+            if (useExitNode) {
+                options.useExitNode();
+            }
+            if (ipv4Only) {
+                options.ipv4Only();
+            }
+        }
 
         /** Returns the configuration files to write. They are checked first, because an unsaved private key is lost. */
         private List<Path> outputPaths() throws IOException {
@@ -225,7 +233,7 @@ public final class DeviceCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listDevices(), ListCommand::table);
+            printer.print(client.api().devices().list(), ListCommand::table);
         }
 
         private static String table(List<NodeInfo> devices) {
@@ -276,7 +284,7 @@ public final class DeviceCommand {
         protected void run() throws IOException {
             Duration lifetime = ttl.equals("never") ? null : TimeFormat.parseDuration(ttl);
             printer.print(
-                    client.api().renewDevice(device, lifetime),
+                    client.api().devices().renew(device, lifetime),
                     node -> "Device " + node.name() + (lifetime == null ? " never expires" : " expires in " + ttl)
                             + ".\n");
         }
@@ -339,10 +347,11 @@ public final class DeviceCommand {
                 confirmation.require("Replace the gateways' WireGuard key? Phones and other agentless devices"
                         + " cannot connect until you update their configuration.");
             }
-            ManagerResponse<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
-                    ? client.api().getGateways()
+            GatewayList gateways = nodes == null && host == null && port == null && !newKey
+                    ? client.api().devices().gateways()
                     : client.api()
-                            .setGateways(new SetGatewaysRequest(
+                            .devices()
+                            .setGateways(new GatewayChange(
                                     nodes == null ? null : NodeCommand.noneToEmpty(nodes),
                                     host,
                                     port,

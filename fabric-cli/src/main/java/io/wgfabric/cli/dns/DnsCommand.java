@@ -1,17 +1,16 @@
 package io.wgfabric.cli.dns;
 
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
-import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.dns.DnsApi.DnsNameInfo;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.internal.state.DnsRecordType;
 import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.model.DnsNameInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +35,7 @@ public final class DnsCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().getDns(), dns -> {
+            printer.print(client.api().dns().get(), dns -> {
                 TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
                 for (DnsNameInfo row : TableCellFormatter.sortedByName(dns.names(), DnsNameInfo::name)) {
                     table.row(
@@ -80,9 +79,9 @@ public final class DnsCommand {
 
         @Override
         protected void run() throws IOException {
-            DnsRecord record = DnsRecord.of(new DnsName(name), DnsRecord.Type.parse(type), String.join(" ", target));
+            DnsRecord record = DnsRecord.of(new DnsName(name), DnsRecordType.parse(type), String.join(" ", target));
             printer.print(
-                    client.api().addDnsRecord(record),
+                    client.api().dns().addRecord(record.name().text(), record.target()),
                     dns -> name + "." + dns.domain() + " resolves to " + record.target() + " on all nodes.\n");
         }
     }
@@ -98,7 +97,8 @@ public final class DnsCommand {
 
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().removeDnsRecords(name), dns -> "Removed " + name + "." + dns.domain() + ".\n");
+            printer.print(
+                    client.api().dns().removeRecords(name), dns -> "Removed " + name + "." + dns.domain() + ".\n");
         }
     }
 
@@ -115,8 +115,8 @@ public final class DnsCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            printer.print(domain == null ? api.getDns() : api.setDnsDomain(domain), dns -> dns.domain() + "\n");
+            Fabric api = client.api();
+            printer.print(domain == null ? api.dns().get() : api.dns().setDomain(domain), dns -> dns.domain() + "\n");
         }
     }
 
@@ -141,16 +141,11 @@ public final class DnsCommand {
 
         @Override
         protected void run() throws IOException {
-            List<Endpoint> parsed = NodeCommand.noneToEmpty(servers).stream()
-                    .map(server -> server.matches("(\\[.*]|[^:]*):\\d+")
-                            ? Endpoint.parse(server)
-                            : new Endpoint(Address.parse(server), 53))
-                    .toList();
-            DnsUpstream upstream = new DnsUpstream(domain, parsed);
-            String message = parsed.isEmpty()
+            String[] chosen = NodeCommand.noneToEmpty(servers).toArray(String[]::new);
+            String message = chosen.length == 0
                     ? "Each node now uses its own default DNS servers to resolve " + domain + ".\n"
                     : "Nodes now resolve " + domain + " through " + String.join(", ", servers) + ".\n";
-            printer.print(client.api().setDnsUpstream(upstream), dns -> message);
+            printer.print(client.api().dns().setUpstream(domain, chosen), dns -> message);
         }
     }
 }

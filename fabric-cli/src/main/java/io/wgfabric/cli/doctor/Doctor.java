@@ -7,15 +7,15 @@ import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
-import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
 import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.manager.internal.server.ConnectivityProbe;
-import io.wgfabric.manager.internal.server.ManagerApiClientFactory.ClientWithTrust;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory.ClientWithTrust;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -318,8 +318,7 @@ final class Doctor {
             return;
         }
         IdentityStore.Identity identity = node.identity();
-        findings.addAll(
-                new MembershipChecks(node, RestFabricClient.using(client), installation.startCommand()).run(reports));
+        findings.addAll(new MembershipChecks(node, CliFabric.using(client), installation.startCommand()).run(reports));
         if (identity.interfaceName() != null) {
             checkPathMtus(identity.interfaceName(), reports, proxies);
         }

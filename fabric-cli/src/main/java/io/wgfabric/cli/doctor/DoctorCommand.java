@@ -1,13 +1,13 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.mesh.MeshApi.ProbeOutcome;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.client.model.ProbeResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -77,42 +77,39 @@ public final class DoctorCommand implements Callable<Integer> {
         if (target == null) {
             throw new IOException("a connectivity check needs two nodes: fabric doctor " + source + " OTHER_NODE");
         }
-        RestFabricClient api = client.api();
+        Fabric api = client.api();
         List<DiagnosticResult> findings = new ArrayList<>(
                 NodeConnectivityChecks.diagnose(fetchNode(api, source), fetchNode(api, target), new ApiProber(api)));
         if (port != null) {
             findings.add(NodeConnectivityChecks.checkPort(
-                    source,
-                    target,
-                    port,
-                    api.explainPolicy(source, target, port).value()));
-        } else if (api.getPolicy().value().policy() != null) {
+                    source, target, port, api.policy().explain(source, target, port)));
+        } else if (api.policy().get().policy() != null) {
             findings.add(NodeConnectivityChecks.activePolicy(source, target));
         }
         return findings;
     }
 
-    private record ApiProber(RestFabricClient api) implements NodeConnectivityChecks.Prober {
+    private record ApiProber(Fabric api) implements NodeConnectivityChecks.Prober {
         @Override
-        public ProbeResponse probe(String from, String to) {
-            return api.probe(from, to).value();
+        public ProbeOutcome probe(String from, String to) {
+            return api.mesh().probe(from, to);
         }
 
         @Override
         public boolean policyAllowsPing(String from, String to) {
-            return api.explainPolicy(from, to, "icmp").value().allowed();
+            return api.policy().explain(from, to, "icmp").allowed();
         }
 
         @Override
         public String relayAddress(NodeName manager) {
-            var services = api.getNode(manager.text()).value().services();
+            var services = api.nodes().get(manager.text()).services();
             return services == null ? manager.text() : services.api();
         }
     }
 
-    private static NodeConnectivityChecks.DiagnosedNode fetchNode(RestFabricClient api, String node) {
+    private static NodeConnectivityChecks.DiagnosedNode fetchNode(Fabric api, String node) {
         return new NodeConnectivityChecks.DiagnosedNode(
-                api.getNode(node).value(), api.listTunnels(node).value());
+                api.nodes().get(node), api.mesh().tunnels(node));
     }
 
     private static ArrayNode toJson(List<DiagnosticResult> findings) {

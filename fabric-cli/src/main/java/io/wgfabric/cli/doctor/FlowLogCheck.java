@@ -1,9 +1,10 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
-import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -27,12 +28,13 @@ final class FlowLogCheck {
                 continue;
             }
             try {
-                FlowResult.History history = client.forManagers(manager.address())
-                        .call("GET", "/v1/flows/history", null, FlowResult.History.class);
+                FlowResult.History history = CliFabric.using(client.forManagers(manager.address()))
+                        .flows()
+                        .history();
                 if (history.enabled()) {
                     results.add(check(manager.name(), history, now));
                 }
-            } catch (ControlPlaneException e) {
+            } catch (FabricException e) {
                 results.add(DiagnosticResult.warning(
                         CHECK, manager.name() + " did not describe its flow history", String.valueOf(e.getMessage())));
             }

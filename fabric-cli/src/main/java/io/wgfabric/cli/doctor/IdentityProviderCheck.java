@@ -1,9 +1,10 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.identity.SignInApi.IdentityProviderHealth;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.IdentityProviderHealth;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,17 +19,16 @@ final class IdentityProviderCheck {
     static List<DiagnosticResult> run(ControlPlaneClient client, List<ManagerReport> managers) {
         return managers.stream()
                 .filter(manager -> manager.status() != null)
-                .flatMap(
-                        manager -> check(RestFabricClient.using(client.forManagers(manager.address())), manager.name()))
+                .flatMap(manager -> check(CliFabric.using(client.forManagers(manager.address())), manager.name()))
                 .distinct()
                 .toList();
     }
 
-    private static Stream<DiagnosticResult> check(RestFabricClient api, String manager) {
+    private static Stream<DiagnosticResult> check(Fabric api, String manager) {
         IdentityProviderHealth health;
         try {
-            health = api.checkIdentityProvider().value();
-        } catch (FabricClientException e) {
+            health = api.signIn().checkProvider();
+        } catch (FabricException e) {
             return Stream.of(DiagnosticResult.warning(
                     CHECK, manager + " did not test the identity provider", String.valueOf(e.getMessage())));
         }

@@ -5,14 +5,15 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.cluster.ClusterStatus;
+import io.wgfabric.api.cluster.ClusterStatus.ClusterTimeInfo;
+import io.wgfabric.api.cluster.ClusterStatus.ManagerInfo;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.core.internal.presence.ClusterClock;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.ClusterTimeInfo;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
-import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
@@ -60,14 +61,14 @@ final class ManagerHealthChecks {
     record ManagerReport(
             String address,
             @Nullable Duration clockOffset,
-            @Nullable StatusResponse status,
-            @Nullable FabricClientException error) {
+            @Nullable ClusterStatus status,
+            @Nullable FabricException error) {
         String name() {
             return status == null ? address : status.manager().name().text();
         }
 
         boolean isUnreachable() {
-            return error != null && error.type().equals("unreachable");
+            return error != null && CliFabric.slug(error).equals("unreachable");
         }
 
         /** Returns why the manager could not be queried, if more is known than that it is silent. */
@@ -111,17 +112,17 @@ final class ManagerHealthChecks {
     }
 
     static DiagnosticResult checkReachability(ManagerReport report) {
-        FabricClientException error = report.error();
+        FabricException error = report.error();
         if (error == null) {
             return ok("manager", report.name() + " is reachable at " + report.address());
         }
-        if (error.is(ApiProblemType.NODE_QUARANTINED) || error.is(ApiProblemType.NODE_EXPIRED)) {
+        if (error.type() == ProblemType.NODE_QUARANTINED || error.type() == ProblemType.NODE_EXPIRED) {
             return ok("manager", report.address() + " is reachable");
         }
         if (error.isRejection()) {
             return failed("manager", report.address() + " rejected the request", String.valueOf(error.getMessage()));
         }
-        if (error.type().equals("untrusted") && report.clockOffset() != null) {
+        if (CliFabric.slug(error).equals("untrusted") && report.clockOffset() != null) {
             // A manager that reported its time has proved that it belongs to the cluster.
             if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
                 String message = "the certificate of manager " + report.address()
@@ -132,7 +133,7 @@ final class ManagerHealthChecks {
                     + " is expired or not yet valid according to this host's clock";
             return failed("manager", message, "enable NTP on this host and on the managers");
         }
-        if (error.type().equals("untrusted")) {
+        if (CliFabric.slug(error).equals("untrusted")) {
             String message =
                     "cannot verify that " + report.address() + " belongs to this cluster (" + error.getMessage() + ")";
             return failed("manager", message, "check which process is listening on " + report.address());
@@ -202,7 +203,7 @@ final class ManagerHealthChecks {
         String remedy = "check the collector's log and the manager's OTLP settings";
         return reports.stream()
                 .flatMap(report -> Optional.ofNullable(report.status())
-                        .map(StatusResponse::exportProblem)
+                        .map(ClusterStatus::exportProblem)
                         .map(problem -> warning("log export", report.name() + ": " + problem, remedy))
                         .stream())
                 .toList();
@@ -215,7 +216,7 @@ final class ManagerHealthChecks {
         reports.stream()
                 .max(Comparator.comparing(ManagerReport::stateVersion))
                 .map(ManagerReport::status)
-                .map(StatusResponse::policy)
+                .map(ClusterStatus::policy)
                 .ifPresent(policy -> {
                     policy.failedTests().forEach(failure -> findings.add(failed("policy", failure, remedy)));
                     policy.unmatchedSelectors()
@@ -266,7 +267,7 @@ final class ManagerHealthChecks {
 
     /** Warns of a cluster with exactly two voters, and of missing connections between running managers. */
     static List<DiagnosticResult> checkReplication(List<ManagerReport> reports) {
-        List<StatusResponse> statuses = reports.stream()
+        List<ClusterStatus> statuses = reports.stream()
                 .map(ManagerReport::status)
                 .filter(Objects::nonNull)
                 .toList();
@@ -280,7 +281,7 @@ final class ManagerHealthChecks {
         }
         Set<NodeId> responding =
                 statuses.stream().map(status -> status.manager().id()).collect(Collectors.toSet());
-        for (StatusResponse status : statuses) {
+        for (ClusterStatus status : statuses) {
             for (ManagerInfo other : status.managers()) {
                 if (other.lacksConnection() && responding.contains(other.id())) {
                     findings.add(warning(
@@ -294,7 +295,7 @@ final class ManagerHealthChecks {
         return findings;
     }
 
-    private static boolean knowsLeader(@Nullable StatusResponse status) {
+    private static boolean knowsLeader(@Nullable ClusterStatus status) {
         return status != null && status.leader() != null;
     }
 

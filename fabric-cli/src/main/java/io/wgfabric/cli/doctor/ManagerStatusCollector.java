@@ -1,10 +1,10 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.cluster.ClusterStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.StatusResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import java.time.InstantSource;
@@ -80,11 +80,11 @@ final class ManagerStatusCollector {
 
     private ManagerReport fetchStatus(ManagerReport report) {
         try {
-            StatusResponse status = RestFabricClient.using(client.forManagers(report.address()))
-                    .getStatus()
-                    .value();
+            ClusterStatus status = CliFabric.using(client.forManagers(report.address()))
+                    .cluster()
+                    .status();
             return new ManagerReport(report.address(), report.clockOffset(), status, null);
-        } catch (FabricClientException e) {
+        } catch (FabricException e) {
             return new ManagerReport(report.address(), report.clockOffset(), null, e);
         }
     }

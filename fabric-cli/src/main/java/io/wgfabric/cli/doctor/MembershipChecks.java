@@ -8,14 +8,15 @@ import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.cluster.ClusterStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.StatusResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
@@ -34,10 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class MembershipChecks {
     private final LocalNodeStore store;
     private final AgentApiClient agent;
-    private final RestFabricClient api;
+    private final Fabric api;
     private final String startCommand;
 
-    MembershipChecks(LocalNodeStore store, RestFabricClient api, String startCommand) {
+    MembershipChecks(LocalNodeStore store, Fabric api, String startCommand) {
         this.store = store;
         agent = new AgentApiClient(store);
         this.api = api;
@@ -45,13 +46,13 @@ final class MembershipChecks {
     }
 
     List<DiagnosticResult> run(List<ManagerReport> reports) {
-        Optional<StatusResponse> cluster = reports.stream()
+        Optional<ClusterStatus> cluster = reports.stream()
                 .map(ManagerReport::status)
                 .filter(Objects::nonNull)
                 .findFirst();
         try {
             return cluster.isPresent() ? checkMember(cluster.get(), reports) : checkExclusion(reports);
-        } catch (IOException | FabricClientException e) {
+        } catch (IOException | FabricException e) {
             return List.of(failed("node", "cannot get this node's status", String.valueOf(e.getMessage())));
         }
     }
@@ -62,7 +63,7 @@ final class MembershipChecks {
         return reports.stream()
                 .map(ManagerReport::error)
                 .filter(Objects::nonNull)
-                .flatMap(error -> Exclusion.of(error.type(), String.valueOf(error.getMessage())).stream())
+                .flatMap(error -> Exclusion.of(CliFabric.slug(error), String.valueOf(error.getMessage())).stream())
                 .findFirst()
                 .or(() -> Optional.ofNullable(agent.state().exclusion()))
                 .map(exclusion -> List.of(
@@ -72,9 +73,9 @@ final class MembershipChecks {
                 .orElse(List.of());
     }
 
-    private List<DiagnosticResult> checkMember(StatusResponse cluster, List<ManagerReport> reports) throws IOException {
+    private List<DiagnosticResult> checkMember(ClusterStatus cluster, List<ManagerReport> reports) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        NodeInfo node = api.getNode(identity.node().text()).value();
+        NodeInfo node = api.nodes().get(identity.node().text());
         String status = node.lifecycle().status();
         Exclusion exclusion = agent.state().exclusion();
         if (exclusion != null && !status.equals("quarantined") && !status.equals("expired")) {
@@ -105,17 +106,17 @@ final class MembershipChecks {
      * Detects a restore that has reused an epoch. One manager proves nothing, because it may lag or run from an old
      * disk. So all that respond must be behind, and the leader must still be behind after the node has got its netmap.
      */
-    private Optional<DiagnosticResult> checkEpoch(Netmap netmap, StatusResponse cluster, List<ManagerReport> reports) {
-        Predicate<@Nullable StatusResponse> isBehind = status -> status != null
+    private Optional<DiagnosticResult> checkEpoch(Netmap netmap, ClusterStatus cluster, List<ManagerReport> reports) {
+        Predicate<@Nullable ClusterStatus> isBehind = status -> status != null
                 && status.stale() == null
                 && new StateVersion(status.epoch(), status.revision()).isBefore(netmap.stateVersion());
-        Predicate<StatusResponse> isLeader = status -> status.manager().equals(status.leader());
+        Predicate<ClusterStatus> isLeader = status -> status.manager().equals(status.leader());
         return cluster.epoch() > 1
                         && reports.stream()
                                 .map(ManagerReport::status)
                                 .filter(Objects::nonNull)
                                 .allMatch(isBehind)
-                        && isBehind.and(isLeader).test(api.getStatus().value())
+                        && isBehind.and(isLeader).test(api.cluster().status())
                 ? Optional.of(failed(
                         "epoch",
                         "this node rejects updates, because the cluster is older than its " + netmap.stateVersion(),
@@ -136,7 +137,7 @@ final class MembershipChecks {
     }
 
     /** Returns empty if pings would not enter the tunnel, which other checks report. */
-    private Optional<DiagnosticResult> checkTunnels(IdentityStore.Identity identity, StatusResponse cluster)
+    private Optional<DiagnosticResult> checkTunnels(IdentityStore.Identity identity, ClusterStatus cluster)
             throws IOException {
         String interfaceName = identity.interfaceName();
         boolean userspace = identity.runsInUserspace();
@@ -151,16 +152,16 @@ final class MembershipChecks {
             return Optional.empty();
         }
         Map<NodeId, Boolean> expected = expectedToAnswer(
-                cluster, identity.role() == NodeRole.MGMT ? api.listNodes().value() : List.of());
+                cluster, identity.role() == NodeRole.MGMT ? api.nodes().list() : List.of());
         return netmap.member(identity.node())
                 .flatMap(self -> TunnelCheck.run(
                         self, netmap.agents(), expected, userspace ? agent::ping : PingProber::isAnswered));
     }
 
     /** Returns whether each node is online and runs WireGuard, where that is known. A peer cannot list the nodes. */
-    static Map<NodeId, Boolean> expectedToAnswer(StatusResponse cluster, List<NodeInfo> nodes) {
+    static Map<NodeId, Boolean> expectedToAnswer(ClusterStatus cluster, List<NodeInfo> nodes) {
         Map<NodeId, Boolean> expected = new HashMap<>();
-        for (StatusResponse.ManagerInfo manager : cluster.managers()) {
+        for (ClusterStatus.ManagerInfo manager : cluster.managers()) {
             Boolean tunnel = manager.tunnel();
             if (tunnel != null) {
                 expected.put(manager.id(), tunnel && manager.status().equals("online"));

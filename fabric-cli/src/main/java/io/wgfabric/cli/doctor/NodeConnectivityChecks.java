@@ -6,10 +6,10 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PolicyExplanation;
-import io.wgfabric.manager.client.model.ProbeResponse;
-import io.wgfabric.manager.client.model.TunnelInfo;
+import io.wgfabric.api.mesh.MeshApi.ProbeOutcome;
+import io.wgfabric.api.mesh.TunnelInfo;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.policy.PolicyApi.PolicyExplanation;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ final class NodeConnectivityChecks {
 
     /** Queries the managers about the direction from one node to another. Called concurrently. */
     interface Prober {
-        ProbeResponse probe(String from, String to);
+        ProbeOutcome probe(String from, String to);
 
         boolean policyAllowsPing(String from, String to);
 
@@ -113,7 +113,7 @@ final class NodeConnectivityChecks {
         if (!from.hasTunnel()) {
             return failed("tunnel", from.name() + " runs without a tunnel (--no-tunnel)", "use its underlay address");
         }
-        ProbeResponse probe = prober.probe(from.name(), to.name());
+        ProbeOutcome probe = prober.probe(from.name(), to.name());
         Boolean answered = probe.reachable();
         if (answered == null) {
             return checkReportedPath(from, to, prober);

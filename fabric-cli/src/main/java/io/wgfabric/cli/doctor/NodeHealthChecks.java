@@ -8,8 +8,8 @@ import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.output.TableCellFormatter;
-import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -212,8 +211,8 @@ final class NodeHealthChecks {
 
     /** Warns about advertised routes that are not approved. Advertising an address pool is an offer to be a hub. */
     static List<DiagnosticResult> checkRouteApprovals(NodeInfo node, List<Prefix> pools) {
-        List<Prefix> advertised = Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
-        List<Prefix> approved = Objects.requireNonNullElse(node.routing().routes(), List.of());
+        List<Prefix> advertised = node.routing().advertisedRoutes();
+        List<Prefix> approved = node.routing().routes();
         List<Prefix> subnets =
                 advertised.stream().filter(route -> !pools.contains(route)).toList();
         List<Prefix> unapproved =

@@ -1,9 +1,9 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.api.FabricException;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.manager.internal.nodes.OutageDetector;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.util.List;
@@ -19,9 +19,7 @@ final class OutageCheck {
                     .filter(manager -> manager.status() != null)
                     .limit(1)
                     .flatMap(manager ->
-                            RestFabricClient.using(client.forManagers(manager.address()))
-                                    .listOutages(List.of())
-                                    .stream())
+                            CliFabric.using(client.forManagers(manager.address())).nodes().outages().stream())
                     .filter(outage -> !outage.feature().equals(OutageDetector.POLICY))
                     .map(outage -> new DiagnosticResult(
                             outage.feature(),
@@ -29,7 +27,7 @@ final class OutageCheck {
                             outage.problem(),
                             outage.remedy()))
                     .toList();
-        } catch (FabricClientException e) {
+        } catch (FabricException e) {
             return List.of(DiagnosticResult.warning(
                     "manager", "cannot list the cluster's outages", String.valueOf(e.getMessage())));
         }

@@ -2,13 +2,15 @@ package io.wgfabric.cli.doctor;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.identity.IdentityProviderSettings;
+import io.wgfabric.api.identity.UserInfo;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.cli.support.CliFabric;
+import io.wgfabric.manager.internal.identity.ProviderSettingsMapper;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,25 +31,25 @@ final class UserAccessCheck {
         return managers.stream()
                 .filter(manager -> manager.status() != null)
                 .findFirst()
-                .map(manager -> check(RestFabricClient.using(client.forManagers(manager.address())), now))
+                .map(manager -> check(CliFabric.using(client.forManagers(manager.address())), now))
                 .orElse(List.of());
     }
 
-    private static List<DiagnosticResult> check(RestFabricClient api, Instant now) {
+    private static List<DiagnosticResult> check(Fabric api, Instant now) {
         try {
-            IdentityProviderSettings settings =
-                    api.getIdentityProvider().value().provider();
+            IdentityProviderSettings settings = api.signIn().provider().provider();
             if (settings == null) {
                 return List.of();
             }
             return Stream.concat(
-                            unconfirmedUsers(api.listUsers().value()).stream(),
-                            Stream.ofNullable(settings.provider().nodes())
+                            unconfirmedUsers(api.users().list()).stream(),
+                            Stream.ofNullable(ProviderSettingsMapper.toProvider(settings)
+                                            .nodes())
                                     .flatMap(nodes ->
-                                            expiringDevices(api.listNodes().value(), now.plus(nodes.warningPeriod()))
+                                            expiringDevices(api.nodes().list(), now.plus(nodes.warningPeriod()))
                                                     .stream()))
                     .toList();
-        } catch (FabricClientException e) {
+        } catch (FabricException e) {
             return List.of(DiagnosticResult.warning(CHECK, "cannot check the users", String.valueOf(e.getMessage())));
         }
     }

@@ -2,9 +2,9 @@ package io.wgfabric.cli.flows;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.policy.FlowRecord.Party;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowRecord.Party;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;

@@ -1,12 +1,12 @@
 package io.wgfabric.cli.flows;
 
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.cli.support.CliFabric;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Instant;
@@ -89,10 +89,9 @@ public final class FlowsCommand extends AbstractApiCommand {
                 denied ? Boolean.FALSE : null,
                 reporter == null ? null : unqualify(reporter, ""),
                 limit);
-        ManagerResponse<FlowResult> response = client.api().queryFlows(query);
-        FlowResult result = response.value();
+        FlowResult result = client.api().flows().query(query);
         printer.print(
-                response,
+                result,
                 flows -> flows.records().isEmpty()
                         ? "No flows found.\n"
                         : FlowFormatter.table(flows.records(), printer.isWide()));
@@ -112,7 +111,7 @@ public final class FlowsCommand extends AbstractApiCommand {
         if (!name.matches()) {
             return text;
         }
-        String domain = client.api().getDns().value().domain();
+        String domain = client.api().dns().get().domain();
         if (!name.group(2).equals(domain)) {
             throw new IllegalArgumentException(
                     "a DNS name must have the form NODE." + domain + "; for any other host, use its address");
@@ -126,9 +125,9 @@ public final class FlowsCommand extends AbstractApiCommand {
             return;
         }
         try {
-            var unused = client.api().getNode(selector.value());
-        } catch (FabricClientException e) {
-            if (e.status() != HttpURLConnection.HTTP_NOT_FOUND) {
+            var unused = client.api().nodes().get(selector.value());
+        } catch (FabricException e) {
+            if (!CliFabric.hasStatus(e, HttpURLConnection.HTTP_NOT_FOUND)) {
                 throw e;
             }
             printer.note("No current node is named " + selector.value()

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.identity;
 
-import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.identity.AccessItem;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;

@@ -2,15 +2,15 @@ package io.wgfabric.cli.identity;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.identity.SignInApi.SessionInfo;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.CliContextStore;
 import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.manager.internal.devices.QrImage;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -104,15 +104,15 @@ final class LoginCommand implements Callable<Integer> {
                         device -> printer.progress("Open " + device.verificationUri()
                                 + " in a browser and enter the code " + device.userCode() + ". Waiting for sign-in."));
 
-        ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
-                .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
+        SessionInfo session =
+                ManagerApiClientFactory.forOperator(signedIn).call("GET", "/v1/session", null, SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
         printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.role() + ".\n");
     }
 
     private void printLink() throws IOException {
         printer.print(
-                clientOptions.api().createSignInLink(),
+                clientOptions.createSignInLink(),
                 signIn -> (Terminal.isStdoutTty()
                                 ? QrImage.of(signIn.link()).map(QrImage::text).orElse("")
                                 : "")

@@ -2,10 +2,13 @@ package io.wgfabric.cli.identity;
 
 import static io.wgfabric.cli.output.TableCellFormatter.text;
 
-import io.wgfabric.api.security.AccessItem;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.OperatorApi.CreatedOperator;
+import io.wgfabric.api.identity.OperatorInfo;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
@@ -13,17 +16,17 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.OutputFiles;
-import io.wgfabric.manager.internal.client.CreatedOperatorCredential;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -131,9 +134,11 @@ public final class OperatorCredentialCommand {
             if (outputFile != null) {
                 OutputFiles.requireCreatable(outputFile);
             }
-            CreatedOperatorCredential created = create(client.api(), name, config, outputFile);
+            CreatedOperator created = create(client.api(), name, config, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
-            output.put("id", created.id().text()).put("name", created.name()).put("role", created.role());
+            output.put("id", created.id().text())
+                    .put("name", created.name())
+                    .put("role", created.role().text());
             String instructions;
             if (outputFile == null) {
                 output.set("file", Json.mapper().readTree(created.file()));
@@ -154,22 +159,22 @@ public final class OperatorCredentialCommand {
      * Creates an operator credential. Writes it to {@code outputFile} unless that is null. Revokes the operator if the
      * write fails.
      */
-    public static CreatedOperatorCredential create(
-            RestFabricClient client, String name, OperatorConfig config, @Nullable Path outputFile) throws IOException {
-        CreatedOperatorCredential created = client.createOperator(
-                        name,
-                        OperatorRole.parse(config.role()),
-                        config.tags(),
-                        config.owner(),
-                        DeclarativeClusterConfig.toSeconds(config.ttl()),
-                        config.description())
-                .value();
+    public static CreatedOperator create(Fabric client, String name, OperatorConfig config, @Nullable Path outputFile)
+            throws IOException {
+        CreatedOperator created = client.operators().create(name, OperatorRole.parse(config.role()), options -> {
+            Optional.ofNullable(config.tags()).ifPresent(tags -> options.tags(tags.toArray(String[]::new)));
+            Optional.ofNullable(config.owner()).ifPresent(options::owner);
+            Optional.ofNullable(DeclarativeClusterConfig.toSeconds(config.ttl()))
+                    .map(Duration::ofSeconds)
+                    .ifPresent(options::ttl);
+            Optional.ofNullable(config.description()).ifPresent(options::description);
+        });
         try {
             if (outputFile != null) {
                 AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
             }
         } catch (IOException e) {
-            client.revokeOperator(created.id().text());
+            client.operators().revoke(created.id().text());
             throw e;
         }
         return created;
@@ -183,7 +188,7 @@ public final class OperatorCredentialCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listOperators(), operators -> {
+            printer.print(client.api().operators().list(), operators -> {
                 Instant now = Instant.now();
                 TextTable table = new TextTable(
                         "ID", "NAME", "ROLE", "TAGS", "EXPIRES", "OWNER", "CREATOR", "LAST USED", "DESCRIPTION");
@@ -192,7 +197,7 @@ public final class OperatorCredentialCommand {
                             operator.id(),
                             operator.name(),
                             operator.role(),
-                            TableCellFormatter.join(DeclarativeClusterConfig.orEmpty(operator.tags())),
+                            TableCellFormatter.join(operator.tags().orElse(Collections.emptySortedSet())),
                             TimeFormat.formatRelative(operator.expires(), now),
                             text(operator.owner()),
                             operator.provenance().creatorName(),
@@ -224,20 +229,22 @@ public final class OperatorCredentialCommand {
         @Override
         protected void run() throws IOException {
             confirmation.require("Permanently revoke the credential of " + name + "?");
-            RestFabricClient api = client.api();
+            Fabric api = client.api();
             // Read first, because callers may revoke their own credential.
             List<AccessItem> remaining = tryRead(
                             "the list of what it has created",
-                            () -> api.listCreatedByOperator(name).value())
+                            () -> api.operators().createdBy(name))
                     .orElse(null);
-            String owner =
-                    tryRead("the list of credentials", () -> api.listOperators().value()).orElse(List.of()).stream()
-                            .filter(operator -> name.equals(operator.name())
-                                    || name.equals(operator.id().text()))
-                            .findFirst()
-                            .map(OperatorInfo::owner)
-                            .orElse(null);
-            api.revokeOperator(name);
+            String owner = tryRead(
+                            "the list of credentials", () -> api.operators().list())
+                    .orElse(List.of())
+                    .stream()
+                    .filter(operator -> name.equals(operator.name())
+                            || name.equals(operator.id().text()))
+                    .findFirst()
+                    .map(OperatorInfo::owner)
+                    .orElse(null);
+            api.operators().revoke(name);
             printer.printValue(
                     new RevokeResult(owner, remaining),
                     () -> "Revoked operator " + name + ".\n"

@@ -2,10 +2,15 @@ package io.wgfabric.cli.identity;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.security.AccessItem;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.IdentityProviderSettings;
+import io.wgfabric.api.identity.OperatorInfo;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.identity.SignInApi.SessionInfo;
+import io.wgfabric.api.identity.UserApi.UserDetails;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
@@ -14,12 +19,6 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.RolloutOption;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
-import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
-import io.wgfabric.manager.internal.rest.messages.UserMessages.UserDetails;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,7 +58,7 @@ public final class UserCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listUsers(), this::table);
+            printer.print(client.api().users().list(), this::table);
         }
 
         private String table(List<UserInfo> users) {
@@ -94,8 +93,8 @@ public final class UserCommand {
         String user = "";
 
         /** If a name is taken, the later user gets a suffix, and may be the person whom the operator means. */
-        final void warnAboutNamesakes(RestFabricClient api, UserInfo target, String action) {
-            tryRead("the list of users", () -> api.listUsers().value()).orElse(List.of()).stream()
+        final void warnAboutNamesakes(Fabric api, UserInfo target, String action) {
+            tryRead("the list of users", () -> api.users().list()).orElse(List.of()).stream()
                     .filter(other -> other.status() != UserInfo.Status.REMOVED
                             && !other.id().equals(target.id()))
                     .filter(other -> withoutSuffix(other).equals(withoutSuffix(target)))
@@ -116,7 +115,7 @@ public final class UserCommand {
     static final class ShowCommand extends SingleUserCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().getUser(user, false), ShowCommand::format);
+            printer.print(client.api().users().get(user, false), ShowCommand::format);
         }
 
         private static String format(UserDetails details) {
@@ -153,15 +152,15 @@ public final class UserCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            ManagerResponse<UserInfo> suspended = api.suspendUser(user, reason);
+            Fabric api = client.api();
+            UserInfo suspended = api.users().suspend(user, reason);
             printer.print(
                     suspended,
                     info -> "Suspended user " + info.name() + " (subject " + info.subject() + "), who owns "
                             + pluralize(info.nodes(), "node") + ".\n"
                             + "Servers that the user has admitted, join rules and temporary tags stay in effect.\n"
                             + "To undo this, run: fabric user resume " + info.name() + "\n");
-            warnAboutNamesakes(api, suspended.value(), "suspended");
+            warnAboutNamesakes(api, suspended, "suspended");
             rollout.report(api, printer);
         }
     }
@@ -174,7 +173,7 @@ public final class UserCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().resumeUser(user),
+                    client.api().users().resume(user),
                     info -> "Resumed user " + info.name() + (info.cause() == null ? "" : ", but " + info.cause())
                             + ".\n");
         }
@@ -188,10 +187,10 @@ public final class UserCommand {
     static final class ApproveCommand extends SingleUserCommand {
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            UserInfo found = api.getUser(user, false).value().user();
+            Fabric api = client.api();
+            UserInfo found = api.users().get(user, false).user();
             printer.print(
-                    api.renameUser(found.id(), found.name()),
+                    api.users().rename(found.id(), found.name()),
                     info -> "Approved the name " + info.name() + " for the subject " + info.subject() + ".\n");
         }
     }
@@ -224,13 +223,13 @@ public final class UserCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            UserDetails plan = api.getUser(user, keepInfrastructure).value();
+            Fabric api = client.api();
+            UserDetails plan = api.users().get(user, keepInfrastructure);
             if (printer.isTable()) {
                 printer.out().println(formatItems(plan));
                 printer.out().flush();
             }
-            tryRead("the list of credentials", () -> api.listOperators().value())
+            tryRead("the list of credentials", () -> api.operators().list())
                     .ifPresent(operators -> warnAboutCredentials(operators, plan));
             warnAboutNamesakes(api, plan.user(), "removed");
             boolean revokesCaller = revokesCaller(api, plan);
@@ -243,19 +242,16 @@ public final class UserCommand {
                 return;
             }
             confirmation.require("Remove user " + plan.user().name() + "?");
-            UserInfo removed =
-                    api.removeUser(plan.user().id(), keepInfrastructure).value();
+            UserInfo removed = api.users().remove(plan.user().id(), keepInfrastructure);
             printer.printValue(new UserDetails(removed, plan.items()), () -> formatResult(plan));
             if (!revokesCaller) {
                 rollout.report(api, printer);
             }
         }
 
-        private boolean revokesCaller(RestFabricClient api, UserDetails plan) {
-            return tryRead(
-                            "the ID of your credential",
-                            () -> api.getSignInOptions().value())
-                    .map(options -> options.session())
+        private boolean revokesCaller(Fabric api, UserDetails plan) {
+            return tryRead("the ID of your credential", () -> api.signIn().session())
+                    .flatMap(session -> session)
                     .map(SessionInfo::operator)
                     .filter(id -> plan.items().stream().map(AccessItem::id).anyMatch(id.text()::equals))
                     .isPresent();
@@ -308,7 +304,7 @@ public final class UserCommand {
     static final class RestoreCommand extends SingleUserCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().restoreUser(user), info -> "Restored user " + info.name() + ".\n");
+            printer.print(client.api().users().restore(user), info -> "Restored user " + info.name() + ".\n");
         }
     }
 
@@ -323,7 +319,8 @@ public final class UserCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().renameUser(user, name), info -> "Renamed user " + user + " to " + info.name() + ".\n");
+                    client.api().users().rename(user, name),
+                    info -> "Renamed user " + user + " to " + info.name() + ".\n");
         }
     }
 
@@ -339,7 +336,7 @@ public final class UserCommand {
         protected void run() throws IOException {
             Set<String> names = Set.copyOf(NodeCommand.noneToEmpty(List.of(groups.split(",", -1))));
             printer.print(
-                    client.api().setUserGroups(user, names),
+                    client.api().users().setGroups(user, names),
                     info -> "Groups of user " + info.name() + ": " + TableCellFormatter.join(info.groups()) + "\n");
         }
     }
@@ -388,25 +385,24 @@ public final class UserCommand {
             if ((user == null) == (fromIssuer == null) || (fromIssuer != null && subject != null)) {
                 throw new IllegalArgumentException("specify either a user, or --from-issuer without --subject");
             }
-            RestFabricClient api = client.api();
+            Fabric api = client.api();
             String target = issuer != null ? issuer : currentIssuer(api);
             if (user == null) {
                 linkAll(api, target);
                 return;
             }
-            UserInfo found = api.getUser(user, false).value().user();
+            UserInfo found = api.users().get(user, false).user();
             if (subject == null && (found.issuer() == null || found.issuer().equals(target))) {
                 throw new IllegalArgumentException("specify the account of user " + found.name() + " with --subject");
             }
-            requireNoMerge(
-                    api.listUsers().value(), found, target, Objects.requireNonNullElse(subject, found.subject()));
+            requireNoMerge(api.users().list(), found, target, Objects.requireNonNullElse(subject, found.subject()));
             printer.print(
-                    api.linkUser(user, target, Objects.requireNonNullElse(subject, found.subject())),
+                    api.users().link(user, target, Objects.requireNonNullElse(subject, found.subject())),
                     LinkCommand::format);
         }
 
-        private static String currentIssuer(RestFabricClient api) {
-            return Optional.ofNullable(api.getIdentityProvider().value().provider())
+        private static String currentIssuer(Fabric api) {
+            return Optional.ofNullable(api.signIn().provider().provider())
                     .map(IdentityProviderSettings::issuer)
                     .orElseThrow(() ->
                             new IllegalArgumentException("the cluster has no identity provider; specify --issuer"));
@@ -416,8 +412,8 @@ public final class UserCommand {
          * Includes removed users, who could otherwise sign in as new ones. A repeated run continues with those that are
          * left.
          */
-        private void linkAll(RestFabricClient api, String target) throws IOException {
-            List<UserInfo> all = api.listUsers().value();
+        private void linkAll(Fabric api, String target) throws IOException {
+            List<UserInfo> all = api.users().list();
             List<UserInfo> users = all.stream()
                     .filter(each -> Objects.equals(each.issuer(), fromIssuer))
                     .toList();
@@ -430,8 +426,7 @@ public final class UserCommand {
             users.forEach(each -> requireNoMerge(all, each, target, each.subject()));
             List<UserInfo> linked = new ArrayList<>();
             for (UserInfo each : TableCellFormatter.sortedByName(users, UserInfo::name)) {
-                UserInfo result =
-                        api.linkUser(each.id(), target, each.subject()).value();
+                UserInfo result = api.users().link(each.id(), target, each.subject());
                 printer.progress(format(result).strip());
                 linked.add(result);
             }

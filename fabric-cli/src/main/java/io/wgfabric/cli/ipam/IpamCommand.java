@@ -1,9 +1,12 @@
 package io.wgfabric.cli.ipam;
 
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.ipam.AddressAllocationInfo;
+import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -11,12 +14,10 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.tokens.TokenCommand;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.client.model.AddressAllocationInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -47,13 +48,13 @@ public final class IpamCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            ManagerResponse<List<PoolUsage>> pools = api.listPools();
-            ManagerResponse<List<AddressAllocationInfo>> addresses = api.listAddresses();
+            Fabric api = client.api();
+            List<PoolUsage> pools = api.ipam().pools();
+            List<AddressAllocationInfo> addresses = api.ipam().addresses();
             ObjectNode ipam = JsonNodeFactory.instance.objectNode();
-            ipam.set("pools", pools.json());
-            ipam.set("addresses", addresses.json());
-            printer.print(ipam, () -> table(pools.value(), addresses.value()));
+            ipam.set("pools", ResponseJson.of(pools));
+            ipam.set("addresses", ResponseJson.of(addresses));
+            printer.print(ipam, () -> table(pools, addresses));
         }
 
         private static String table(List<PoolUsage> poolRows, List<AddressAllocationInfo> addressRows) {
@@ -66,7 +67,7 @@ public final class IpamCommand {
             for (AddressAllocationInfo row : addressRows) {
                 addresses.row(
                         row.address(),
-                        row.state(),
+                        row.state().text(),
                         TableCellFormatter.text(row.name()),
                         TableCellFormatter.text(row.reservedFor() == null ? row.token() : row.reservedFor()),
                         TimeFormat.formatRelative(row.usableFrom(), now));
@@ -97,7 +98,7 @@ public final class IpamCommand {
         protected void run() throws IOException {
             NodeName node = new NodeName(name);
             printer.print(
-                    client.api().reserveAddress(address, node),
+                    client.api().ipam().reserve(node.text(), address.toString()),
                     row -> "Reserved address " + address + " for node " + node + ".\n");
         }
     }
@@ -116,8 +117,9 @@ public final class IpamCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().releaseAddress(address),
-                    row -> "Released address " + address + "; it is now " + row.state() + ".\n");
+                    client.api().ipam().release(address.toString()),
+                    row -> "Released address " + address + "; it is now "
+                            + row.state().text() + ".\n");
         }
     }
 
@@ -136,7 +138,7 @@ public final class IpamCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().addPool(Objects.requireNonNull(pool)),
+                    client.api().ipam().addPool(Objects.requireNonNull(pool).toString()),
                     added -> "Added pool " + pool + " with " + added.size() + " addresses.\n");
         }
     }
@@ -154,8 +156,8 @@ public final class IpamCommand {
 
         @Override
         protected void run() throws IOException {
-            printer.print(
-                    client.api().removePool(Objects.requireNonNull(pool)).json(), () -> "Removed pool " + pool + ".\n");
+            client.api().ipam().removePool(Objects.requireNonNull(pool).toString());
+            printer.printValue(Map.of(), () -> "Removed pool " + pool + ".\n");
         }
     }
 }

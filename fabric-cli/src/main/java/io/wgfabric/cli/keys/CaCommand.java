@@ -2,8 +2,8 @@ package io.wgfabric.cli.keys;
 
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.internal.rest.messages.CaBundle;
 import java.io.IOException;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** Implements {@code fabric ca}, which exports the cluster's CA certificates. */
@@ -21,7 +21,8 @@ public final class CaCommand {
     static final class ExportCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().getCaBundle(), CaBundle::pem);
+            String pem = client.api().keys().caCertificates();
+            printer.printValue(Map.of("pem", pem), () -> pem);
         }
     }
 }

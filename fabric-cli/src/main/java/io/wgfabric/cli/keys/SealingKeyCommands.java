@@ -80,7 +80,7 @@ public final class SealingKeyCommands {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().rotateSealingKey(),
+                    client.api().keys().rotateSealingKey(),
                     rotation -> "Rotated the sealing key to generation " + rotation.generation()
                             + " and re-encrypted the cluster's secrets.\n");
         }

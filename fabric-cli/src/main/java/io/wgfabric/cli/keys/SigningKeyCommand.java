@@ -1,13 +1,13 @@
 package io.wgfabric.cli.keys;
 
 import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.keys.SigningKeyInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;
@@ -56,7 +56,7 @@ public final class SigningKeyCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listSigningKeys(), SigningKeyCommand::table);
+            printer.print(client.api().keys().list(), SigningKeyCommand::table);
         }
     }
 
@@ -77,7 +77,7 @@ public final class SigningKeyCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().rotateSigningKey(key),
+                    client.api().keys().rotate(key.text()),
                     row -> "Published signing key " + row.newest()
                             + "; it becomes active in a few seconds. See 'fabric key list'.\n");
         }
@@ -102,7 +102,7 @@ public final class SigningKeyCommand {
 
         @Override
         protected void run() throws IOException {
-            SigningKeyInfo current = client.api().listSigningKeys().value().stream()
+            SigningKeyInfo current = client.api().keys().list().stream()
                     .filter(row -> row.key().equals(key.text()))
                     .findFirst()
                     .orElseThrow();
@@ -114,7 +114,7 @@ public final class SigningKeyCommand {
             }
             confirmation.require("Stop trusting everything signed by the old " + key.text() + " key?");
             printer.print(
-                    client.api().retireSigningKey(key, current.oldest()),
+                    client.api().keys().retire(key.text(), current.oldest()),
                     row -> "Retired the old " + key.text() + " key. Only the new key (version " + row.active()
                             + ") is trusted now.\n");
         }

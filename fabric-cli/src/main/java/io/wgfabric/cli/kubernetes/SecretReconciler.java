@@ -1,23 +1,25 @@
 package io.wgfabric.cli.kubernetes;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.cluster.ClusterStatus;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.CreateTokenResponse;
-import io.wgfabric.manager.client.model.StatusResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.keys.SigningKeyInfo;
+import io.wgfabric.api.tokens.TokenApi.IssuedToken;
+import io.wgfabric.api.tokens.TokenInfo;
+import io.wgfabric.cli.support.CliFabric;
+import io.wgfabric.cli.tokens.TokenOptions;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -45,14 +47,14 @@ final class SecretReconciler {
     private static final Duration MANAGER_TOKEN_TTL = Duration.ofHours(1);
     private static final Logger LOGGER = System.getLogger(SecretReconciler.class.getName());
 
-    private final RestFabricClient api;
+    private final Fabric api;
     private final Instant now;
-    private final StatusResponse status;
+    private final ClusterStatus status;
 
-    SecretReconciler(RestFabricClient api, Instant now) {
+    SecretReconciler(Fabric api, Instant now) {
         this.api = api;
         this.now = now;
-        status = api.getStatus().value();
+        status = api.cluster().status();
     }
 
     /** Returns whether the responding manager is the leader, which alone should write the Secrets. */
@@ -85,20 +87,20 @@ final class SecretReconciler {
         if (token.isEmpty() && (missing > 0 || !inputs(request).equals(stored.get(INPUTS)))) {
             issue(secret, request, missing > 0);
         } else if (missing <= 0 && token.isPresent()) {
-            api.revokeToken(token.get().id().text(), false);
+            api.tokens().revoke(token.get().id().text());
         }
     }
 
     /** Keeps a valid API credential, together with the current CA certificates and manager addresses. */
     void reconcileCredential(Secret secret, OperatorRole role) throws IOException {
         Map<String, String> stored = secret.read();
-        String caBundle = api.getCaBundle().value().pem();
+        String caBundle = api.keys().caCertificates();
         String credential = stored.getOrDefault(CREDENTIAL, "");
         if (!isValid(credential, role)) {
             secret.patch(Map.of());
             // Names are unique, and a manager may not revoke the credential of a Secret that was deleted.
             String name = "kubernetes-" + role.text() + "-" + now.getEpochSecond();
-            String file = api.createOperator(name, role).value().file();
+            String file = api.operators().create(name, role).file();
             credential =
                     Json.mapper().readValue(file, OperatorCredentialFile.class).credential();
         }
@@ -113,7 +115,7 @@ final class SecretReconciler {
 
     private boolean isValid(String credential, OperatorRole role) {
         return OperatorCredential.parse(credential)
-                .filter(parsed -> api.listOperators().value().stream()
+                .filter(parsed -> api.operators().list().stream()
                         .anyMatch(operator -> operator.id().equals(parsed.id())
                                 && operator.role().equals(role.text())))
                 .isPresent();
@@ -132,11 +134,11 @@ final class SecretReconciler {
     private Optional<TokenInfo> validToken(Map<String, String> stored) {
         try {
             return Optional.ofNullable(stored.get(TOKEN_ID))
-                    .map(id -> api.getToken(id).value().info())
+                    .map(id -> api.tokens().get(id).info())
                     .filter(token -> token.state().equals("valid"));
-        } catch (FabricClientException e) {
+        } catch (FabricException e) {
             // A restored cluster does not know the tokens that were issued after the backup.
-            if (e.status() == 404) {
+            if (CliFabric.hasStatus(e, 404)) {
                 return Optional.empty();
             }
             throw e;
@@ -151,10 +153,10 @@ final class SecretReconciler {
     private void issue(Secret secret, CreateTokenRequest request, boolean usable) throws IOException {
         secret.patch(Map.of());
         String inputs = inputs(request);
-        CreateTokenResponse created = api.createToken(request).value();
+        IssuedToken created = api.tokens().issue(new TokenOptions(request));
         TokenInfo token = created.info();
         if (!usable) {
-            api.revokeToken(token.id().text(), false);
+            api.tokens().revoke(token.id().text());
         }
         secret.patch(Map.of(TOKEN, created.token(), TOKEN_ID, token.id().text(), INPUTS, inputs));
         LOGGER.log(Level.INFO, "Stored token {0} in {1}; it expires at {2}", token.id(), secret, token.expires());
@@ -162,16 +164,15 @@ final class SecretReconciler {
 
     /** A token lists the managers and the pools, pins the CA, and is signed with a key that can be retired. */
     private String inputs(CreateTokenRequest request) {
-        List<Integer> keys = api.listSigningKeys().value().stream()
-                .map(SigningKeyInfo::active)
-                .toList();
+        List<Integer> keys =
+                api.keys().list().stream().map(SigningKeyInfo::active).toList();
         return Bytes.sha256(Json.mapper().writeValueAsBytes(List.of(request, managerAddresses(), status.pools(), keys)))
                 .hex();
     }
 
     private List<String> managerAddresses() {
         return status.managers().stream()
-                .map(StatusResponse.ManagerInfo::api)
+                .map(ClusterStatus.ManagerInfo::api)
                 .sorted()
                 .toList();
     }

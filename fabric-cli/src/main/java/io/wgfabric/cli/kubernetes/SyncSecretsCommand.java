@@ -1,15 +1,16 @@
 package io.wgfabric.cli.kubernetes;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -85,7 +86,7 @@ public final class SyncSecretsCommand implements Callable<Integer> {
             description = "Secret for an API credential and the CA, e.g. viewer=vpn/metrics. Repeatable.")
     private Map<String, String> credentials = Map.of();
 
-    private @Nullable RestFabricClient api;
+    private @Nullable Fabric api;
 
     @Override
     public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
@@ -129,7 +130,7 @@ public final class SyncSecretsCommand implements Callable<Integer> {
         SecretReconciler reconciler;
         try {
             if (api == null) {
-                api = RestFabricClient.using(
+                api = CliFabric.using(
                         ManagerApiClientFactory.forLocalManager(ApiClientOptions.resolveDataDir(dataDir)));
             }
             reconciler = new SecretReconciler(api, Instant.now());

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.logging;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.cli.output.Terminal;
 import java.io.PrintWriter;
 import java.util.logging.ConsoleHandler;

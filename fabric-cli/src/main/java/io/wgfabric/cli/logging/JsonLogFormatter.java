@@ -1,6 +1,6 @@
 package io.wgfabric.cli.logging;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.PrintWriter;

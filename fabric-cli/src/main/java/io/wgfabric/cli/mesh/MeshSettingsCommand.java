@@ -2,19 +2,20 @@ package io.wgfabric.cli.mesh;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.mesh.MeshApi;
+import io.wgfabric.api.mesh.MeshApi.MeshStatus;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
+import io.wgfabric.api.mesh.MeshSettingsBuilder;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -67,7 +68,7 @@ public final class MeshSettingsCommand {
     static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().getMesh(), MeshSettingsCommand::format);
+            printer.print(client.api().mesh().get(), MeshSettingsCommand::format);
         }
     }
 
@@ -127,42 +128,45 @@ public final class MeshSettingsCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            if (presharedKeys != null
-                    && Stream.of(topology, rotateEvery, relayMbps, mtu, flowLogs)
-                            .anyMatch(Objects::nonNull)) {
-                updateSettings(api);
+            MeshApi mesh = client.api().mesh();
+            MeshStatus status = mesh.get();
+            MeshSettings desired = applyOptions(status.settings());
+            if (presharedKeys == null || !desired.equals(status.settings())) {
+                status = mesh.set(desired, status.etag());
             }
-            printer.print(
-                    presharedKeys == null ? updateSettings(api) : api.setPresharedKeys(presharedKeys == Toggle.ON),
-                    MeshSettingsCommand::format);
+            if (presharedKeys != null) {
+                status = mesh.setPresharedKeys(presharedKeys == Toggle.ON);
+            }
+            printer.print(status, MeshSettingsCommand::format);
         }
 
-        private ManagerResponse<MeshResponse> updateSettings(RestFabricClient api) {
-            MeshResponse current = api.getMesh().value();
-            String newTopology = topology == null ? current.topology() : topology.text();
-            long seconds = rotateEvery == null
-                    ? Objects.requireNonNullElse(current.rotateEverySeconds(), 0L)
-                    : rotateEvery.toSeconds();
-            return api.setMesh(
-                    new ApiRequests.MeshSettingsRequest(
-                            newTopology,
-                            seconds > 0 ? seconds : null,
-                            Objects.requireNonNullElse(relayMbps, current.relayMbps()),
-                            Objects.requireNonNullElse(mtu, current.mtu()),
-                            flowLogs == null ? current.flowLogs() : flowLogs == Toggle.ON),
-                    current.etag());
+        private MeshSettings applyOptions(MeshSettings current) {
+            MeshSettingsBuilder changed = current.with();
+            Optional.ofNullable(topology).ifPresent(changed::topology);
+            Optional.ofNullable(rotateEvery)
+                    .ifPresent(age -> changed.rotateEverySeconds(age.toSeconds() > 0 ? age.toSeconds() : null));
+            Optional.ofNullable(relayMbps).ifPresent(changed::relayMbps);
+            Optional.ofNullable(mtu).ifPresent(changed::mtu);
+            Optional.ofNullable(flowLogs).ifPresent(toggle -> changed.flowLogs(toggle == Toggle.ON));
+            try {
+                return changed.build();
+            } catch (IllegalArgumentException e) {
+                // A value beyond the cluster's limits is a rejection, not a usage error.
+                throw new FabricException(ProblemType.INVALID, String.valueOf(e.getMessage()), e);
+            }
         }
     }
 
-    private static String format(MeshResponse mesh) {
-        Long seconds = mesh.rotateEverySeconds();
+    private static String format(MeshStatus mesh) {
+        MeshSettings settings = mesh.settings();
+        Duration rotateEvery = settings.rotateEvery();
         long pendingNodes = mesh.pendingRotations();
-        return "Topology      " + mesh.topology() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
+        return "Topology      " + settings.topology().text() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
                 + "\nKey rotation  "
-                + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
-                + "\nRelay rate    " + RelayRateFormat.format(mesh.relayMbps()) + "\nMTU           " + mesh.mtu()
-                + "\nFlow logs     " + (mesh.flowLogs() ? "on" : "off")
+                + (rotateEvery == null ? "on demand" : "every " + TimeFormat.formatDuration(rotateEvery))
+                + "\nRelay rate    " + RelayRateFormat.format(settings.relayMbps()) + "\nMTU           "
+                + settings.mtu()
+                + "\nFlow logs     " + (settings.flowLogs() ? "on" : "off")
                 + "\nPSKs          "
                 + (mesh.presharedKeys() ? "on" : "off")
                 + (pendingNodes == 0 ? "" : ", " + pluralize(pendingNodes, "node") + " pending key rotation") + '\n';

@@ -5,17 +5,17 @@ import static io.wgfabric.cli.migration.MigrationPlan.join;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceApi.GatewayList;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFileOption;
-import io.wgfabric.core.internal.devices.DeviceMessages.GatewayList;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -187,9 +187,9 @@ public final class ImportCommand extends AbstractApiCommand {
     }
 
     private void migrate(MigrationSource source) throws IOException {
-        RestFabricClient api = client.api();
+        Fabric api = client.api();
         ServerConfig server = source.server();
-        List<NodeInfo> members = api.listNodes().value();
+        List<NodeInfo> members = api.nodes().list();
         NodeInfo inPlace = inPlaceGateway(source, members);
         if (cutover && inPlace == null) {
             throw new IOException(
@@ -198,8 +198,8 @@ public final class ImportCommand extends AbstractApiCommand {
                             : "the server does not run on a gateway on this host; omit --cutover");
         }
         HookCommand.report(source.file(), source.running() != null, plan);
-        source.checkImmediateEffects(api.listPools().value(), members, inPlace != null, plan);
-        var gateways = new SetGatewaysRequest(
+        source.checkImmediateEffects(api.ipam().pools(), members, inPlace != null, plan);
+        var gateways = new GatewayChange(
                 gatewayNames(inPlace, source),
                 endpointHost == null ? server.host() : endpointHost,
                 server.port(),
@@ -255,7 +255,7 @@ public final class ImportCommand extends AbstractApiCommand {
         if (inPlace == null) {
             return nodes;
         }
-        GatewayList current = client.api().getGateways().value();
+        GatewayList current = client.api().devices().gateways();
         boolean imported = current.settings() != null
                 && current.settings().key().equals(source.server().publicKey());
         Stream<String> others = nodes != null

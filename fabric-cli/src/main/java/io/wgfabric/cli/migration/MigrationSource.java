@@ -3,12 +3,12 @@ package io.wgfabric.cli.migration;
 import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.api.nodes.NodeInfo;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

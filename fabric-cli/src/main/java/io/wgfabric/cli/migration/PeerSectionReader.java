@@ -4,15 +4,15 @@ import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.devices.ServerImport.ImportedPeer;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.net.AddressRanges;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.cli.migration.WgQuickFile.Section;
 import io.wgfabric.cli.migration.WgQuickFile.Setting;
-import io.wgfabric.core.internal.devices.DeviceMessages.ImportedPeer;
 import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
 import java.util.ArrayList;
 import java.util.HashMap;

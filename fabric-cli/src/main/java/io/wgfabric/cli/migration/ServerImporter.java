@@ -5,25 +5,26 @@ import static io.wgfabric.cli.migration.MigrationPlan.join;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceApi.DeviceImportPreview;
+import io.wgfabric.api.devices.DeviceApi.GatewayList;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.devices.ServerImport;
+import io.wgfabric.api.devices.ServerImport.ImportedPeer;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportPreview;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.internal.devices.DeviceMessages.GatewayList;
-import io.wgfabric.core.internal.devices.DeviceMessages.ImportedPeer;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.manager.http.RequestHandler;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,9 +46,9 @@ final class ServerImporter {
     /** Leaves room in a request for the server's own settings. */
     private static final int MAX_BATCH_BYTES = RequestHandler.MAX_BODY_BYTES - 4096;
 
-    private final RestFabricClient api;
+    private final Fabric api;
     private final ServerConfig server;
-    private final SetGatewaysRequest gateways;
+    private final GatewayChange gateways;
     private final Map<Prefix, Boolean> routes;
     private final @Nullable LocalGateway local;
 
@@ -56,9 +57,9 @@ final class ServerImporter {
      * @param local the node on this host, which is configured as needed if it is one of the gateways
      */
     ServerImporter(
-            RestFabricClient api,
+            Fabric api,
             ServerConfig server,
-            SetGatewaysRequest gateways,
+            GatewayChange gateways,
             Map<Prefix, Boolean> routes,
             @Nullable LocalGateway local) {
         this.api = api;
@@ -73,10 +74,10 @@ final class ServerImporter {
         List<DeviceImportPreview> previews;
         try {
             previews = requests().stream()
-                    .map(request -> api.previewDeviceImport(request).value())
+                    .map(request -> api.devices().previewImport(request))
                     .toList();
-        } catch (FabricClientException e) {
-            if (e.status() != 400 && e.status() != 409) {
+        } catch (FabricException e) {
+            if (!CliFabric.hasStatus(e, 400) && !CliFabric.hasStatus(e, 409)) {
                 throw e;
             }
             server.clients()
@@ -103,7 +104,7 @@ final class ServerImporter {
             checkGateway(node, nodes.stream().anyMatch(this::isLocal), plan);
         }
         checkOtherDevices(plan);
-        if (api.getPolicy().value().policy() != null) {
+        if (api.policy().get().policy() != null) {
             plan.warn(
                     NO_LINE,
                     "the access policy will apply to the clients, also when they connect to the gateway;"
@@ -203,7 +204,7 @@ final class ServerImporter {
 
     private void checkOtherDevices(MigrationPlan plan) {
         Set<PublicKey> keys = server.clientKeys();
-        List<NodeInfo> others = api.listDevices().value().stream()
+        List<NodeInfo> others = api.devices().list().stream()
                 .filter(device -> !keys.contains(device.keys().main()))
                 .toList();
         if (others.size() + keys.size() > ClusterLimits.MAX_DEVICES) {
@@ -227,24 +228,24 @@ final class ServerImporter {
                 local.advertise(advertisement(node, routes.keySet()), withoutSnat(node));
             }
         }
-        List<DeviceImportRequest> requests = requests();
+        List<ServerImport> requests = requests();
         for (int i = 0; i < requests.size(); i++) {
             if (requests.size() > 1) {
                 progress.accept("Importing part " + (i + 1) + " of " + requests.size()
                         + ". If interrupted, repeat the command.");
             }
-            api.importDevices(requests.get(i));
+            api.devices().importServer(requests.get(i));
         }
     }
 
     /** Removes a server's devices, and those of its pools that no node uses. Returns a summary. */
-    static String undo(RestFabricClient api, ServerConfig server, Consumer<String> progress) throws IOException {
-        GatewaySettings shared = api.getGateways().value().settings();
+    static String undo(Fabric api, ServerConfig server, Consumer<String> progress) throws IOException {
+        GatewaySettings shared = api.devices().gateways().settings();
         if (shared == null || !shared.key().equals(server.publicKey())) {
             throw new IOException("this server is not imported; see 'fabric device gateways'");
         }
         Set<PublicKey> keys = server.clientKeys();
-        List<NodeInfo> devices = api.listDevices().value();
+        List<NodeInfo> devices = api.devices().list();
         List<NodeName> others = devices.stream()
                 .filter(device -> !keys.contains(device.keys().main()))
                 .map(NodeInfo::name)
@@ -255,15 +256,15 @@ final class ServerImporter {
         }
         for (NodeInfo device : devices) {
             progress.accept("Removing device " + device.name());
-            api.removeNode(device.id().text(), "import undone", true);
+            api.nodes().remove(device.id().text(), "import undone", true);
         }
-        List<Address> used = api.listNodes().value().stream()
+        List<Address> used = api.nodes().list().stream()
                 .flatMap(node -> node.addresses().stream())
                 .toList();
         List<Prefix> pools = pools(api).stream()
                 .filter(pool -> server.pools().contains(pool) && used.stream().noneMatch(pool::contains))
                 .toList();
-        pools.forEach(api::removePool);
+        pools.forEach(pool -> api.ipam().removePool(pool.toString()));
         return "Removed " + pluralize(devices.size(), "device") + " and " + pluralize(pools.size(), "pool")
                 + ". Approved routes remain; see 'fabric node routes NODE'.";
     }
@@ -282,7 +283,7 @@ final class ServerImporter {
     }
 
     private static List<Prefix> approved(NodeInfo node) {
-        return Objects.requireNonNullElse(node.routing().routes(), List.of());
+        return node.routing().routes();
     }
 
     /** Returns what a gateway must advertise. A peer offers to be a hub by advertising a pool. */
@@ -296,7 +297,7 @@ final class ServerImporter {
         return List.copyOf(advertised);
     }
 
-    private List<DeviceImportRequest> requests() {
+    private List<ServerImport> requests() {
         List<List<ImportedPeer>> batches = new ArrayList<>();
         int bytes = MAX_BATCH_BYTES;
         for (ImportedPeer peer : server.peers()) {
@@ -309,7 +310,7 @@ final class ServerImporter {
             bytes += size;
         }
         return batches.stream()
-                .map(peers -> new DeviceImportRequest(
+                .map(peers -> new ServerImport(
                         gateways,
                         server.privateKey(),
                         server.pools(),
@@ -325,16 +326,14 @@ final class ServerImporter {
     }
 
     private List<NodeInfo> nodesOf(GatewayList list) {
-        return list.nodes().stream()
-                .map(name -> api.getNode(name.text()).value())
-                .toList();
+        return list.nodes().stream().map(name -> api.nodes().get(name.text())).toList();
     }
 
     private static List<Prefix> advertisedRoutes(NodeInfo node) {
-        return Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
+        return node.routing().advertisedRoutes();
     }
 
-    private static List<Prefix> pools(RestFabricClient api) {
-        return api.listPools().value().stream().map(PoolUsage::pool).toList();
+    private static List<Prefix> pools(Fabric api) {
+        return api.ipam().pools().stream().map(PoolUsage::pool).toList();
     }
 }

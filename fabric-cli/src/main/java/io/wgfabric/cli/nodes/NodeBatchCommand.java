@@ -1,10 +1,10 @@
 package io.wgfabric.cli.nodes;
 
+import io.wgfabric.api.FabricException;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.ManagerResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -31,8 +31,7 @@ abstract class NodeBatchCommand extends AbstractApiCommand {
      *
      * @return the nodes that were changed
      */
-    <R extends ManagerResponse<?>> List<String> changeEach(
-            Function<String, R> request, BiFunction<String, R, String> message) {
+    <R> List<String> changeEach(Function<String, R> request, BiFunction<String, R, String> message) {
         List<String> changed = new ArrayList<>();
         ArrayNode json = JsonNodeFactory.instance.arrayNode();
         StringBuilder text = new StringBuilder();
@@ -40,9 +39,9 @@ abstract class NodeBatchCommand extends AbstractApiCommand {
             try {
                 R response = request.apply(node);
                 changed.add(node);
-                json.add(response.json());
+                json.add(ResponseJson.of(response));
                 text.append(message.apply(node, response)).append('\n');
-            } catch (FabricClientException e) {
+            } catch (FabricException e) {
                 if (nodes.size() == 1) {
                     throw e;
                 }

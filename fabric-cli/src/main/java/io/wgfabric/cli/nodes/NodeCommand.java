@@ -3,11 +3,20 @@ package io.wgfabric.cli.nodes;
 import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 import static io.wgfabric.cli.output.TableCellFormatter.text;
 
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.nodes.NodeApi;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.nodes.NodeInfo.DeviceState;
+import io.wgfabric.api.nodes.NodeInfo.HeartbeatInfo;
+import io.wgfabric.api.nodes.NodeInfo.RoutingInfo;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.TagGrant;
+import io.wgfabric.api.policy.PolicyApi.NodeAccess;
+import io.wgfabric.api.policy.PolicyApi.RuleAccess;
 import io.wgfabric.cli.output.AnsiColor;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -17,14 +26,6 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.RolloutOption;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
-import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
-import io.wgfabric.manager.client.model.NodeInfo.RoutingInfo;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeAccessResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.RuleAccess;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,8 +53,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.JsonNodeFactory;
 
 /** Implements {@code fabric node}, which lists and manages the cluster's nodes. */
 @Command(
@@ -126,10 +125,14 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            watchOption.show(
-                    printer,
-                    () -> client.api().findNodes(all || statuses.contains(NodeInfo.Status.REMOVED), this::matches),
-                    nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
+            watchOption.show(printer, this::find, nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
+        }
+
+        private List<NodeInfo> find() throws IOException {
+            NodeApi api = client.api().nodes();
+            List<NodeInfo> nodes =
+                    all || statuses.contains(NodeInfo.Status.REMOVED) ? api.listIncludingRemoved() : api.list();
+            return nodes.stream().filter(this::matches).toList();
         }
 
         private boolean matches(NodeInfo node) {
@@ -169,7 +172,7 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            JsonNode row = client.api().getNodeIncludingRemoved(node).json();
+            JsonNode row = ResponseJson.of(client.api().nodes().getIncludingRemoved(node));
             printer.print(row, () -> YamlCodec.format(row));
         }
     }
@@ -181,16 +184,16 @@ public final class NodeCommand {
     static final class AccessCommand extends SingleNodeCommand {
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            String status = api.getNode(node).value().lifecycle().status();
+            Fabric api = client.api();
+            String status = api.nodes().get(node).lifecycle().status();
             printer.print(
-                    api.getNodeAccess(node),
+                    api.policy().access(node),
                     access -> Set.of("pending", "quarantined", "expired").contains(status)
                             ? "Node " + node + " is " + status + ", so it has no access and cannot be reached.\n"
                             : format(access));
         }
 
-        private String format(NodeAccessResponse access) {
+        private String format(NodeAccess access) {
             if (!access.hasPolicy()) {
                 return "No access policy is set, so all traffic to and from node " + node + " is allowed.\n";
             }
@@ -205,7 +208,7 @@ public final class NodeCommand {
                 table.row(
                         rule.rule() + (rule.name() == null ? "" : " (" + rule.name() + ")"),
                         TableCellFormatter.join(rule.selectors()),
-                        rule.ports() == null ? "all" : TableCellFormatter.join(rule.ports()),
+                        rule.ports().map(TableCellFormatter::join).orElse("all"),
                         TableCellFormatter.join(rule.nodes()) + (unlisted > 0 ? " and " + unlisted + " more" : ""));
             }
             return title + ":\n" + (rules.isEmpty() ? "No rule allows such a connection.\n" : table);
@@ -220,9 +223,7 @@ public final class NodeCommand {
     static final class ApproveCommand extends NodeBatchCommand {
         @Override
         protected void run() throws IOException {
-            changeEach(
-                    client.api()::approveNode,
-                    (node, response) -> "Approved node " + response.value().name() + ".");
+            changeEach(client.api().nodes()::approve, (node, response) -> "Approved node " + response.name() + ".");
         }
     }
 
@@ -254,10 +255,12 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            List<String> quarantined =
-                    changeEach(node -> api.quarantineNode(node, reason, duration), (node, response) -> {
-                        NodeInfo row = response.value();
+            Fabric api = client.api();
+            List<String> quarantined = changeEach(
+                    node -> duration == null
+                            ? api.nodes().quarantine(node, reason)
+                            : api.nodes().quarantine(node, reason, duration),
+                    (node, row) -> {
                         String until = duration == null
                                 ? ""
                                 : " until " + row.lifecycle().statusUntil();
@@ -275,8 +278,8 @@ public final class NodeCommand {
         @Override
         protected void run() throws IOException {
             changeEach(
-                    client.api()::releaseNode,
-                    (node, response) -> "Released node " + response.value().name() + " from quarantine.");
+                    client.api().nodes()::release,
+                    (node, response) -> "Released node " + response.name() + " from quarantine.");
         }
     }
 
@@ -289,7 +292,7 @@ public final class NodeCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().rotateNodeKeys(node),
+                    client.api().keys().rotateNode(node),
                     row -> "Started key rotation for node " + row.name() + "; run 'fabric node show " + row.name()
                             + "' to see its progress.\n");
         }
@@ -315,19 +318,16 @@ public final class NodeCommand {
             if (all != nodes.isEmpty()) {
                 throw new IllegalArgumentException("specify either node names or --all");
             }
-            RestFabricClient api = client.api();
-            ArrayNode json = JsonNodeFactory.instance.arrayNode();
+            Fabric api = client.api();
             List<NodeInfo> renewed = new ArrayList<>();
             for (String node : all ? offlinePeerIds(api) : nodes) {
-                ManagerResponse<NodeInfo> response = api.renewNode(node);
-                json.add(response.json());
-                renewed.add(response.value());
+                renewed.add(api.nodes().readmit(node));
             }
-            printer.print(json, () -> format(renewed));
+            printer.print(renewed, ReadmitCommand::format);
         }
 
-        private static List<String> offlinePeerIds(RestFabricClient api) {
-            return api.listNodes().value().stream()
+        private static List<String> offlinePeerIds(Fabric api) {
+            return api.nodes().list().stream()
                     .filter(node -> node.role().equals("peer")
                             && node.lifecycle().status().equals("offline"))
                     .map(node -> node.id().text())
@@ -358,7 +358,8 @@ public final class NodeCommand {
         protected void run() throws IOException {
             NodeName newName = new NodeName(name);
             printer.print(
-                    client.api().renameNode(node, newName), row -> "Renamed node " + node + " to " + newName + ".\n");
+                    client.api().nodes().rename(node, newName.text()),
+                    row -> "Renamed node " + node + " to " + newName + ".\n");
         }
     }
 
@@ -426,16 +427,15 @@ public final class NodeCommand {
                     && (changes.isEmpty() || !changes.stream().allMatch(change -> change.startsWith("+")))) {
                 throw new IllegalArgumentException("--for requires +TAG, and cannot be combined with -TAG");
             }
-            RestFabricClient api = client.api();
-            ManagerResponse<NodeInfo> response = api.getNode(node);
+            Fabric api = client.api();
+            NodeInfo response = api.nodes().get(node);
             if (duration != null) {
                 for (String change : changes) {
-                    response = api.grantTag(
-                            node, change.substring(1), duration, Objects.toString(reason, "no reason given"));
+                    response = api.nodes()
+                            .grantTag(node, change.substring(1), duration, Objects.toString(reason, "no reason given"));
                 }
             } else if (!changes.isEmpty()) {
-                SortedSet<String> tags =
-                        new TreeSet<>(response.value().enrollment().tags());
+                SortedSet<String> tags = new TreeSet<>(response.enrollment().tags());
                 for (String change : changes) {
                     String tag = change.replaceFirst("^[+" + TagRemovalPreprocessor.MARKER + "]", "");
                     if (change.startsWith("+") && !tag.isEmpty()) {
@@ -445,7 +445,7 @@ public final class NodeCommand {
                                 + "': use +TAG to add a tag to node " + node + ", or -TAG to remove an existing one");
                     }
                 }
-                response = api.setTags(node, tags, response.value().etag());
+                response = api.nodes().setTags(node, tags, response.etag());
             }
             printer.print(response, TagCommand::format);
         }
@@ -476,7 +476,7 @@ public final class NodeCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().setHub(node, !off),
+                    client.api().routes().setHub(node, !off),
                     row -> "Node " + row.name() + (off ? " is not a hub.\n" : " is a hub.\n"));
         }
     }
@@ -505,22 +505,25 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            List<Prefix> routes = approved == null
+            List<String> routes = approved == null
                     ? null
-                    : noneToEmpty(approved).stream().map(Prefix::parse).toList();
-            RestFabricClient api = client.api();
-            List<Prefix> pools = api.getStatus().value().pools();
+                    : noneToEmpty(approved).stream()
+                            .map(Prefix::parse)
+                            .map(Prefix::toString)
+                            .toList();
+            Fabric api = client.api();
+            List<Prefix> pools = api.cluster().status().pools();
             printer.print(
-                    routes == null ? api.getNode(node) : api.approveRoutes(node, routes, sameSite),
+                    routes == null ? api.nodes().get(node) : api.routes().approve(node, routes, sameSite, null),
                     row -> formatRoutes(row.routing(), pools));
         }
 
         /** Shows advertised address pools as one {@code hub} row, because they are an offer to be a hub. */
         private static String formatRoutes(RoutingInfo routing, List<Prefix> pools) {
-            List<Prefix> approvedRoutes = Objects.requireNonNullElse(routing.routes(), List.of());
-            List<Prefix> standby = Objects.requireNonNullElse(routing.standbyRoutes(), List.of());
+            List<Prefix> approvedRoutes = routing.routes();
+            List<Prefix> standby = routing.standbyRoutes();
             TextTable table = new TextTable("SUBNET", "APPROVED");
-            List<Prefix> subnets = new ArrayList<>(Objects.requireNonNullElse(routing.advertisedRoutes(), List.of()));
+            List<Prefix> subnets = new ArrayList<>(routing.advertisedRoutes());
             if (subnets.removeAll(pools)) {
                 table.row("hub", routing.hub() ? "yes" : "no");
             }
@@ -552,7 +555,7 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
+            Fabric api = client.api();
             if (remove(api, false)) {
                 rollout.report(api, printer);
             }
@@ -633,7 +636,7 @@ public final class NodeCommand {
     }
 
     public static List<TagGrant> tagGrants(NodeInfo node) {
-        return Objects.requireNonNullElse(node.enrollment().tagGrants(), List.of());
+        return node.enrollment().tagGrants();
     }
 
     public static String formatTraffic(NodeInfo node) {

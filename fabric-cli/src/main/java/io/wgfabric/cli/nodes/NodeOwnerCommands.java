@@ -1,11 +1,11 @@
 package io.wgfabric.cli.nodes;
 
-import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.RolloutOption;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -45,8 +45,10 @@ final class NodeOwnerCommands {
             if (none == (owner != null)) {
                 throw new IllegalArgumentException("specify either a user or --none");
             }
-            RestFabricClient api = client.api();
-            printer.print(api.setNodeOwner(node, owner), NodeOwnerCommands::format);
+            Fabric api = client.api();
+            printer.print(
+                    owner == null ? api.nodes().removeOwner(node) : api.nodes().setOwner(node, owner),
+                    NodeOwnerCommands::format);
             rollout.report(api, printer);
         }
     }
@@ -71,8 +73,8 @@ final class NodeOwnerCommands {
         @Override
         protected void run() throws IOException {
             Duration ttl = duration.equals("now") ? Duration.ZERO : TimeFormat.parseDuration(duration);
-            RestFabricClient api = client.api();
-            printer.print(api.setNodeExpiry(node, ttl), NodeOwnerCommands::format);
+            Fabric api = client.api();
+            printer.print(api.nodes().setExpiry(node, ttl), NodeOwnerCommands::format);
             rollout.report(api, printer);
         }
     }

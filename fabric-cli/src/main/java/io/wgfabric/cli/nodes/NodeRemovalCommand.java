@@ -2,15 +2,15 @@ package io.wgfabric.cli.nodes;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.nodes.NodeApi.Outage;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutageFormatter;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.nodes.Outage;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -39,22 +39,26 @@ public abstract class NodeRemovalCommand extends NodeBatchCommand {
     private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
     /** Looks up all nodes, asks for confirmation, and removes them. Returns whether any was removed. */
-    protected boolean remove(RestFabricClient api, boolean devicesOnly) throws IOException {
+    protected boolean remove(Fabric api, boolean devicesOnly) throws IOException {
         Map<String, NodeInfo> found = new HashMap<>();
         nodes.forEach(node -> found.put(node, find(api, node, devicesOnly)));
         Function<String, NodeInfo> infoOf = node -> Objects.requireNonNull(found.get(node));
-        List<TokenInfo> tokens = tryRead(
-                        "the list of join tokens", () -> api.listTokens().value())
-                .orElse(List.of());
+        List<TokenInfo> tokens =
+                tryRead("the list of join tokens", () -> api.tokens().list()).orElse(List.of());
         List<String> ids = found.values().stream().map(node -> node.id().text()).toList();
-        List<Outage> outages =
-                tryRead("the effect of the removal", () -> api.listOutages(ids)).orElse(List.of());
+        List<Outage> outages = tryRead(
+                        "the effect of the removal", () -> api.nodes().outages(ids.toArray(String[]::new)))
+                .orElse(List.of());
         OutageFormatter.lines("Warning: after this removal,", outages).forEach(printer::progress);
         confirmation.require(describeTokens(tokens, found.values(), "will be revoked") + "Permanently remove "
                 + (devicesOnly ? "device" : "node") + (found.size() == 1 ? " " : "s ") + String.join(", ", nodes)
                 + "?");
         List<String> removed = changeEach(
-                node -> api.removeNode(infoOf.apply(node).id().text(), reason, keepToken),
+                node -> {
+                    api.nodes()
+                            .remove(infoOf.apply(node).id().text(), Objects.requireNonNullElse(reason, ""), keepToken);
+                    return Map.of();
+                },
                 (node, response) -> infoOf.apply(node).device() == null
                         ? "Removed node " + node + "."
                         : "Removed device " + node + "; its configuration no longer works.");
@@ -64,11 +68,11 @@ public abstract class NodeRemovalCommand extends NodeBatchCommand {
         return !removed.isEmpty();
     }
 
-    private NodeInfo find(RestFabricClient api, String node, boolean devicesOnly) {
+    private NodeInfo find(Fabric api, String node, boolean devicesOnly) {
         NodeInfo info;
         try {
-            info = api.getNode(node).value();
-        } catch (FabricClientException e) {
+            info = api.nodes().get(node);
+        } catch (FabricException e) {
             if (nodes.size() > 1) {
                 printer.progress("Cannot look up node " + node + "; nothing was removed.");
             }

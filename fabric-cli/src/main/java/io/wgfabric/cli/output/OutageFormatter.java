@@ -1,6 +1,6 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.manager.internal.nodes.Outage;
+import io.wgfabric.api.nodes.NodeApi.Outage;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,6 +1,5 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.manager.client.ManagerResponse;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.PrintWriter;
 import java.util.Iterator;
@@ -43,8 +42,8 @@ public final class OutputPrinter {
     }
 
     /** Prints a response. JSON and YAML show it as received, including fields that this version does not know. */
-    public <T> void print(ManagerResponse<T> response, Function<T, String> table) {
-        print(response.json(), () -> table.apply(response.value()));
+    public <T> void print(T response, Function<T, String> table) {
+        print(ResponseJson.of(response), () -> table.apply(response));
     }
 
     /** Prints a value in the selected output format: a table, JSON or YAML. */

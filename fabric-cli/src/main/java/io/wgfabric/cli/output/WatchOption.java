@@ -1,7 +1,6 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.api.FabricException;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -34,7 +33,7 @@ public final class WatchOption {
     private boolean watch;
 
     public interface Query<T> {
-        ManagerResponse<T> fetch() throws IOException;
+        T fetch() throws IOException;
     }
 
     public <T> void show(OutputPrinter printer, Query<T> query, Function<T, String> table) throws IOException {
@@ -47,15 +46,15 @@ public final class WatchOption {
         int failures = 0;
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                ManagerResponse<T> response = query.fetch();
+                T response = query.fetch();
                 failures = 0;
                 String text = render(printer, response, table);
-                String fingerprint = inPlace ? text : fingerprint(response.json());
+                String fingerprint = inPlace ? text : fingerprint(ResponseJson.of(response));
                 if (!fingerprint.equals(lastFingerprint)) {
                     lastFingerprint = fingerprint;
                     print(printer.out(), inPlace ? CLEAR_SCREEN + text : text);
                 }
-            } catch (FabricClientException e) {
+            } catch (FabricException e) {
                 failures++;
                 if (!Thread.currentThread().isInterrupted()
                         && (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES)) {
@@ -74,10 +73,10 @@ public final class WatchOption {
         }
     }
 
-    private static <T> String render(OutputPrinter printer, ManagerResponse<T> response, Function<T, String> table) {
+    private static <T> String render(OutputPrinter printer, T response, Function<T, String> table) {
         return printer.isJson()
-                ? Json.mapper().writeValueAsString(response.json()) + "\n"
-                : printer.render(response.json(), () -> table.apply(response.value()));
+                ? Json.mapper().writeValueAsString(ResponseJson.of(response)) + "\n"
+                : printer.render(ResponseJson.of(response), () -> table.apply(response));
     }
 
     /** Returns the response as JSON text without its constantly changing fields, such as traffic counters. */

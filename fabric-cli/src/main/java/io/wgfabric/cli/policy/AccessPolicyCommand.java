@@ -2,8 +2,17 @@ package io.wgfabric.cli.policy;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.policy.PolicyApi;
+import io.wgfabric.api.policy.PolicyApi.PolicyVersionInfo;
+import io.wgfabric.api.policy.PolicyImpact;
+import io.wgfabric.api.policy.PolicyStatus;
+import io.wgfabric.api.policy.PolicyStatus.UnfilteredNode;
 import io.wgfabric.cli.flows.FlowFormatter;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
@@ -11,21 +20,11 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.RolloutOption;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.manager.client.model.PolicyImpact;
-import io.wgfabric.manager.client.model.PolicyResponse;
-import io.wgfabric.manager.client.model.PolicyVersionInfo;
-import io.wgfabric.manager.client.model.UnfilteredNode;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.policy.PolicyFile;
-import io.wgfabric.manager.internal.policy.PolicyPreviewRequest;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
-import io.wgfabric.protocol.internal.client.ControlPlaneClient.YamlBody;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +71,14 @@ public final class AccessPolicyCommand {
                 names = "--merge-tenants",
                 description = "Confirm a change that connects tenants or removes the rules of a tenant.")
         boolean mergeTenants;
+
+        /** @param etag the version that must still be active; null for any */
+        PolicyApi policyApi(@Nullable String etag) throws IOException {
+            PolicyApi api = mergeTenants
+                    ? client.api().policy().mergingTenants()
+                    : client.api().policy();
+            return etag == null ? api : api.ifMatch(etag);
+        }
     }
 
     /** A command that reads the new policy from a file. */
@@ -89,17 +96,15 @@ public final class AccessPolicyCommand {
                     input.file().read(PolicyFile.MAX_BYTES), input.file().toString(), "rules");
         }
 
-        ManagerResponse<PolicyImpact> send(YamlDocument document, boolean dryRun) throws IOException {
+        PolicyImpact send(YamlDocument document, boolean dryRun) throws IOException {
             var unused = PolicyFile.read(document); // An invalid file is a usage error.
             Matcher comment = VERSION_COMMENT.matcher(document.text());
             String version = !force && comment.find() ? comment.group(1) : null;
-            var body = new YamlBody(document.text());
+            PolicyApi api = policyApi(version);
             try {
-                return dryRun
-                        ? client.api().testRawPolicy(body, mergeTenants, version)
-                        : client.api().setRawPolicy(body, mergeTenants, version);
-            } catch (FabricClientException e) {
-                if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
+                return dryRun ? api.test(document.text()) : api.set(document.text());
+            } catch (FabricException e) {
+                if (e.type() == ProblemType.PRECONDITION_FAILED) {
                     throw new IOException(
                             input.file() + " is based on version " + version + " of the policy, which is no longer"
                                     + " the active one; edit the output of 'fabric policy show' again, or delete"
@@ -113,17 +118,16 @@ public final class AccessPolicyCommand {
         /** Prints the results of the policy's tests and its effect on the recorded flows. */
         void preview() throws IOException {
             YamlDocument document = read();
-            ManagerResponse<PolicyImpact> impact = send(document, true);
-            if (!impact.value().failures().isEmpty()) {
+            PolicyImpact impact = send(document, true);
+            if (!impact.failures().isEmpty()) {
                 printer.print(impact, effect -> String.join("\n", effect.failures()) + "\n");
                 exitStatus = 1;
                 return;
             }
-            ManagerResponse<FlowResult> denied = deniedFlows(client.api(), PolicyFile.read(document), Map.of());
+            FlowResult denied = deniedFlows(client.api(), PolicyFile.read(document), Map.of());
             printer.print(
-                    ((ObjectNode) impact.json()).deepCopy().set("deniedFlows", denied.json()),
-                    () -> "The policy is valid: " + formatSummary(impact.value())
-                            + FlowFormatter.preview(denied.value()));
+                    ((ObjectNode) ResponseJson.of(impact)).deepCopy().set("deniedFlows", ResponseJson.of(denied)),
+                    () -> "The policy is valid: " + formatSummary(impact) + FlowFormatter.preview(denied));
         }
     }
 
@@ -188,11 +192,8 @@ public final class AccessPolicyCommand {
     }
 
     /** Returns the recorded flows that a policy, or else the active one, would deny if nodes had the given tags. */
-    public static ManagerResponse<FlowResult> deniedFlows(
-            RestFabricClient api, @Nullable PolicyFile file, Map<String, Set<String>> tags) {
-        var request =
-                new PolicyPreviewRequest(file == null ? null : Json.mapper().writeValueAsString(file.policy()), tags);
-        return api.call("POST", PolicyPreviewRequest.PATH, request, FlowResult.class);
+    public static FlowResult deniedFlows(Fabric api, @Nullable PolicyFile file, Map<String, Set<String>> tags) {
+        return api.policy().preview(file == null ? null : Json.mapper().writeValueAsString(file.policy()), tags);
     }
 
     @Command(
@@ -203,11 +204,12 @@ public final class AccessPolicyCommand {
     static final class ShowCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            ManagerResponse<PolicyResponse> response = client.api().getPolicy();
-            printer.print(response, active -> format(active, response.json().path("policy")));
+            PolicyStatus response = client.api().policy().get();
+            printer.print(
+                    response, active -> format(active, ResponseJson.of(response).path("policy")));
         }
 
-        private static String format(PolicyResponse active, JsonNode policy) {
+        private static String format(PolicyStatus active, JsonNode policy) {
             if (active.policy() == null) {
                 return "# No policy is set: all traffic between nodes is allowed.\n";
             }
@@ -247,7 +249,7 @@ public final class AccessPolicyCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().explainPolicy(from, to, port),
+                    client.api().policy().explain(from, to, port),
                     verdict -> (verdict.allowed() ? "allowed: " : "denied: ") + verdict.reason() + '\n');
         }
     }
@@ -259,7 +261,7 @@ public final class AccessPolicyCommand {
     static final class HistoryCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listPolicyVersions(), versions -> {
+            printer.print(client.api().policy().versions(), versions -> {
                 Instant now = Instant.now();
                 TextTable table = new TextTable("VERSION", "CREATED", "AUTHOR", "RULES");
                 versions.forEach(version -> table.row(
@@ -290,28 +292,20 @@ public final class AccessPolicyCommand {
 
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            ManagerResponse<List<PolicyVersionInfo>> history = api.listPolicyVersions();
-            List<Integer> versions = history.json()
-                    .valueStream()
-                    .map(item -> item.path("version").asInt())
-                    .toList();
+            List<PolicyVersionInfo> history = client.api().policy().versions();
+            List<Integer> versions =
+                    history.stream().map(PolicyVersionInfo::version).toList();
             int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);
             int target = version == null ? newest - 1 : version;
             if (target < 0 || (target > 0 && !versions.contains(target))) {
                 throw new IllegalArgumentException(
                         "policy version " + target + " not found; see 'fabric policy history'");
             }
-            // The policy is sent back as received, because an unknown field could restrict access.
-            JsonNode stored = history.json().path(versions.indexOf(target));
-            JsonNode policy = stored.path("policy");
-            Object body = stored.has("text") ? new YamlBody(stored.path("text").asString()) : policy;
-            String etag = Integer.toString(newest);
+            boolean removes =
+                    target == 0 || history.get(versions.indexOf(target)).policy() == null;
             printer.print(
-                    policy.isMissingNode()
-                            ? api.removePolicy(mergeTenants, etag)
-                            : api.setRawPolicy(body, mergeTenants, etag),
-                    effect -> policy.isMissingNode()
+                    policyApi(Integer.toString(newest)).restore(target),
+                    effect -> removes
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
                             : "Restored policy version " + target + ": " + formatSummary(effect));
             rollout.report(client.api(), printer);

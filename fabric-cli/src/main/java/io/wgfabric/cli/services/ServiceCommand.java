@@ -19,15 +19,13 @@ import picocli.CommandLine.Parameters;
 public @Command(
         name = "service",
         description = "Manage services: one DNS name for the healthy nodes of a tag.",
-        footer = {"  fabric service set orders --tag orders", "  fabric service announce orders"})
-@LazySubcommands({
+        footer = {"  fabric service set orders --tag orders", "  fabric service announce orders"}) @LazySubcommands({
     ServiceCommand.ListCommand.class,
     ServiceCommand.SetCommand.class,
     ServiceCommand.RemoveCommand.class,
     ServiceCommand.AnnounceCommand.class,
     ServiceCommand.WithdrawCommand.class
-})
-final class ServiceCommand {
+}) final class ServiceCommand {
     private static final String NAME_DESCRIPTION = "Service name without the domain, e.g. orders.";
 
     @Command(
@@ -38,7 +36,7 @@ final class ServiceCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listServices(), services -> {
+            printer.print(client.api().services().list(), services -> {
                 TextTable table = new TextTable("NAME", "TAG", "REPLICAS");
                 services.forEach(service ->
                         table.row(service.name(), service.tag(), TableCellFormatter.join(service.replicas())));
@@ -65,7 +63,7 @@ final class ServiceCommand {
         @Override
         protected void run() throws IOException {
             printer.print(
-                    client.api().setService(name, tag),
+                    client.api().services().set(name, tag),
                     service -> "Nodes with the tag " + tag + " can now announce " + name + ".\n");
         }
     }
@@ -81,7 +79,7 @@ final class ServiceCommand {
 
         @Override
         protected void run() throws IOException {
-            client.api().removeService(name);
+            client.api().services().remove(name);
             printer.printValue(Map.of("removed", name), () -> "Removed service " + name + ".\n");
         }
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.support;
 
+import io.wgfabric.api.FabricException;
 import io.wgfabric.cli.output.OutputPrinter;
-import io.wgfabric.manager.client.FabricClientException;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -30,7 +30,7 @@ public abstract class AbstractApiCommand implements Callable<Integer> {
     protected final <T> Optional<T> tryRead(String subject, Supplier<T> read) {
         try {
             return Optional.of(read.get());
-        } catch (FabricClientException e) {
+        } catch (FabricException e) {
             printer.progress("Warning: " + subject + " is unavailable: " + e.getMessage());
             return Optional.empty();
         }

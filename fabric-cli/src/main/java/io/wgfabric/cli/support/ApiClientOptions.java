@@ -1,9 +1,13 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.client.internal.identity.CredentialFileConnection;
+import io.wgfabric.client.internal.rest.HttpTransport;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,18 +47,26 @@ public final class ApiClientOptions {
         sharedClient = client;
     }
 
-    public RestFabricClient api() throws IOException {
-        return connect().withStaleListener(this::warnStale);
+    public Fabric api() throws IOException {
+        return CliFabric.connect(connection(), this::warnStale);
     }
 
-    private RestFabricClient connect() throws IOException {
-        if (sharedClient != null) {
-            return RestFabricClient.using(sharedClient);
-        }
+    public SignInLink createSignInLink() throws IOException {
+        return CliFabric.createSignInLink(connection());
+    }
+
+    private HttpTransport.Connection connection() throws IOException {
         Path file = operatorFile();
-        return file == null
-                ? RestFabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir()))
-                : RestFabricClient.open(file);
+        if (file == null) {
+            ControlPlaneClient client =
+                    sharedClient == null ? ManagerApiClientFactory.forDataDirectory(dataDir()) : sharedClient;
+            return () -> client;
+        }
+        try {
+            return new CredentialFileConnection(file);
+        } catch (UncheckedIOException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     /** Returns the operator credential file. Null means that the data directory's credential is used. */

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;

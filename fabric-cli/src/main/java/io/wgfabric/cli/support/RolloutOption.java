@@ -2,11 +2,11 @@ package io.wgfabric.cli.support;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.configs.ConfigApi.Rollout;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.Terminal;
-import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
@@ -26,12 +26,12 @@ public final class RolloutOption {
     private boolean noWait;
 
     /** Prints warnings to standard error. It never fails, because the change has been committed. */
-    public void report(RestFabricClient api, OutputPrinter printer) {
+    public void report(Fabric api, OutputPrinter printer) {
         if (noWait) {
             return;
         }
         try {
-            RolloutResponse rollout = await(api, printer);
+            Rollout rollout = await(api, printer);
             if (rollout.pendingCount() > 0) {
                 printer.progress("Warning: the change is not confirmed by "
                         + pluralize(rollout.pendingCount(), "online node") + ":");
@@ -40,15 +40,15 @@ public final class RolloutOption {
                                 + Objects.requireNonNullElse(
                                         node.error(), "no response yet; run 'fabric doctor' on it")));
             }
-        } catch (FabricClientException e) {
+        } catch (FabricException e) {
             printer.progress("Warning: cannot check which nodes have applied the change: " + e.getMessage());
         }
     }
 
-    private static RolloutResponse await(RestFabricClient api, OutputPrinter printer) {
+    private static Rollout await(Fabric api, OutputPrinter printer) {
         long start = System.nanoTime();
         boolean showProgress = Terminal.isStdoutTty();
-        RolloutResponse rollout = api.getRollout(null).value();
+        Rollout rollout = api.configs().rollout();
         // Every online node reports its netmap with its next renewal at the latest.
         Duration timeout = Lease.forCluster(rollout.clusterSize()).overdueAfter();
         while (rollout.pendingCount() > 0 && System.nanoTime() - start < timeout.toNanos()) {
@@ -57,7 +57,7 @@ public final class RolloutOption {
                 showProgress = false;
             }
             ControlPlaneClient.sleepBeforeRetry();
-            rollout = api.getRollout(rollout.revision()).value();
+            rollout = api.configs().rollout(rollout.revision());
         }
         return rollout;
     }

@@ -1,15 +1,19 @@
 package io.wgfabric.cli.tokens;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.identity.UserInfo;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.tokens.TokenApi;
+import io.wgfabric.api.tokens.TokenApi.IssuedToken;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
@@ -17,8 +21,6 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.model.CreateTokenResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.devices.QrImage;
 import java.io.IOException;
 import java.time.Duration;
@@ -217,11 +219,12 @@ public final class TokenCommand {
                     name == null ? null : new NodeName(name),
                     description,
                     owner,
-                    groups);
-            printer.print(client.api().createToken(body), CreateCommand::format);
+                    groups,
+                    null);
+            printer.print(client.api().tokens().issue(new TokenOptions(body)), CreateCommand::format);
         }
 
-        private static String format(CreateTokenResponse created) {
+        private static String format(IssuedToken created) {
             TokenInfo token = created.info();
             int uses = token.uses();
             boolean notYetValid = token.notBefore().isAfter(Instant.now());
@@ -254,8 +257,8 @@ public final class TokenCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
-            printer.print(api.listTokens(), tokens -> table(tokens, ownerNames(api, tokens), printer.isWide()));
+            Fabric api = client.api();
+            printer.print(api.tokens().list(), tokens -> table(tokens, ownerNames(api, tokens), printer.isWide()));
         }
     }
 
@@ -269,7 +272,7 @@ public final class TokenCommand {
 
         @Override
         protected void run() throws IOException {
-            JsonNode token = client.api().getToken(id).json();
+            JsonNode token = ResponseJson.of(client.api().tokens().get(id));
             printer.print(token, () -> YamlCodec.format(token));
         }
     }
@@ -293,8 +296,9 @@ public final class TokenCommand {
             if (cascade) {
                 confirmation.require("Revoke token " + id + " and quarantine all nodes that joined with it?");
             }
+            TokenApi tokens = client.api().tokens();
             printer.print(
-                    client.api().revokeToken(id, cascade),
+                    cascade ? tokens.revokeAndQuarantine(id) : tokens.revoke(id),
                     token -> "Revoked token " + token.id()
                             + (cascade ? " and quarantined the nodes that joined with it" : "") + ".\n");
         }
@@ -308,9 +312,9 @@ public final class TokenCommand {
     static final class RulesCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            RestFabricClient api = client.api();
+            Fabric api = client.api();
             printer.print(
-                    api.getJoinRules(),
+                    api.signIn().joinRules(),
                     rules -> rules.items().isEmpty()
                             ? "No join rules. Add them under 'joinRules' with 'fabric apply'.\n"
                             : format(rules.items())
@@ -318,8 +322,8 @@ public final class TokenCommand {
                                     + managers(api) + " --pin " + rules.pin() + " --id-token-file FILE\n");
         }
 
-        private static String managers(RestFabricClient api) {
-            return TableCellFormatter.join(api.getStatus().value().managers().stream()
+        private static String managers(Fabric api) {
+            return TableCellFormatter.join(api.cluster().status().managers().stream()
                     .flatMap(manager -> Stream.ofNullable(manager.api()))
                     .sorted()
                     .toList());
@@ -353,14 +357,13 @@ public final class TokenCommand {
     }
 
     /** Returns the owner's name for each token that has one. */
-    public static Map<TokenId, String> ownerNames(RestFabricClient api, List<TokenInfo> tokens) {
+    public static Map<TokenId, String> ownerNames(Fabric api, List<TokenInfo> tokens) {
         List<TokenInfo> owned =
                 tokens.stream().filter(token -> token.owner() != null).toList();
         if (owned.isEmpty()) {
             return Map.of();
         }
-        Map<String, String> names =
-                api.listUsers().value().stream().collect(Collectors.toMap(UserInfo::id, UserInfo::name));
+        Map<String, String> names = api.users().list().stream().collect(Collectors.toMap(UserInfo::id, UserInfo::name));
         return owned.stream()
                 .collect(Collectors.toMap(
                         TokenInfo::id,

@@ -11,12 +11,12 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.support.InputFile;
@@ -178,6 +178,23 @@ class ApplyCommandTest extends ClusterTestBase {
         assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null || token.name() != null));
         assertEquals(Topology.HUB, state.meshSettings().topology());
         assertEquals(1380, state.meshSettings().mtu());
+    }
+
+    @Test
+    void meshSectionListsChangedSettingsAndRejectsUnknownOnes() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+
+        String plan = apply(manager, 0, "mesh: {topology: mesh, rotateEvery: 30d, mtu: 1380}");
+        assertTrue(plan.contains("~ mesh: rotateEvery none -> 30d, mtu 1420 -> 1380\n"), plan);
+        String exported = run(manager, 0, "export");
+        assertTrue(exported.contains("rotateEvery: \"30d\"") && !exported.contains("relayMbps"), exported);
+
+        String reset = apply(manager, 0, "mesh: {topology: mesh}");
+        assertTrue(reset.contains("~ mesh: rotateEvery 30d -> none, mtu 1380 -> 1420\n"), reset);
+        String typo = apply(manager, 2, "mesh: {topology: mesh, mut: 1380}");
+        assertTrue(typo.contains("line 1: unknown field 'mesh.mut'"), typo);
+        String invalid = apply(manager, 2, "mesh: {topology: mesh, mtu: 5}");
+        assertTrue(invalid.contains("MTU must be between"), invalid);
     }
 
     @Test

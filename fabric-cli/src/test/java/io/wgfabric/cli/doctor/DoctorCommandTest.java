@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.core.internal.command.Command;
@@ -206,8 +206,7 @@ class DoctorCommandTest extends ClusterTestBase {
         Bytes refreshToken = new IdentityProviderStore(manager.fabric(), cluster.keyring(manager))
                 .sealRefreshToken(alice.id(), "refresh");
         for (Command command : List.of(
-                new SignInUser(alice.id(), staff, refreshToken, true),
-                new EnrollNode(TokenId.of(1), NodeRole.PEER))) {
+                new SignInUser(alice.id(), staff, refreshToken, true), new EnrollNode(TokenId.of(1), NodeRole.PEER))) {
             manager.fabric()
                     .submit(alice, TestCluster.newRequestId(), command)
                     .toCompletableFuture()

@@ -4,9 +4,10 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.cluster.ClusterStatus;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
-import io.wgfabric.manager.client.model.StatusResponse;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.client.FabricClient;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import java.io.IOException;
@@ -135,16 +136,15 @@ class DoctorTest extends ClusterTestBase {
     @Test
     void expectsNoPingReplyFromManagerWithoutTunnel() throws Exception {
         cluster.init("m1");
-        RestFabricClient api = RestFabricClient.open(root.resolve("m1/operator.json"));
-        await().until(() -> api.getNode("m1").value().heartbeat() != null);
+        Fabric api = FabricClient.open(root.resolve("m1/operator.json"));
+        await().until(() -> api.nodes().get("m1").heartbeat() != null);
 
-        StatusResponse status = api.getStatus().value();
+        ClusterStatus status = api.cluster().status();
         assertEquals("online", status.managers().get(0).status());
         var expected = Map.of(status.manager().id(), false);
         assertEquals(expected, MembershipChecks.expectedToAnswer(status, List.of()));
         assertEquals(
-                expected,
-                MembershipChecks.expectedToAnswer(status, api.listNodes().value()));
+                expected, MembershipChecks.expectedToAnswer(status, api.nodes().list()));
     }
 
     @Test

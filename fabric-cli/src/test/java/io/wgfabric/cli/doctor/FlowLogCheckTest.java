@@ -2,7 +2,7 @@ package io.wgfabric.cli.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowResult;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

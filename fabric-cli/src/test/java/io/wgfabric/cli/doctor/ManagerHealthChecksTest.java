@@ -4,10 +4,12 @@ import static io.wgfabric.cli.doctor.DiagnosticAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.FabricException;
 import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -27,7 +29,8 @@ class ManagerHealthChecksTest {
     }
 
     private static ManagerReport failedReport(int status, String slug, String message) {
-        return new ManagerReport("m2:7443", null, null, new FabricClientException(status, slug, message));
+        var cause = new ControlPlaneException(status, slug, message, new ConnectException());
+        return new ManagerReport("m2:7443", null, null, new FabricException(cause.problemType(), message, cause));
     }
 
     private static DiagnosticResult checkNodeStatus(String status) {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.mesh.MeshApi.ProbeOutcome;
+import io.wgfabric.api.mesh.TunnelInfo;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.ApiResponseFixtures;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.ProbeResponse;
-import io.wgfabric.manager.client.model.TunnelInfo;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ class NodeConnectivityChecksTest {
 
     private static List<String> diagnose(
             NodeConnectivityChecks.DiagnosedNode first, NodeConnectivityChecks.DiagnosedNode second) {
-        return NodeConnectivityChecks.diagnose(first, second, new FixedProber(ProbeResponse.NOT_RUN, true)).stream()
+        return NodeConnectivityChecks.diagnose(first, second, new FixedProber(ProbeOutcome.NOT_RUN, true)).stream()
                 .map(finding -> finding.severity().label() + ' ' + finding.summary())
                 .toList();
     }
@@ -48,9 +48,9 @@ class NodeConnectivityChecksTest {
                 diagnose(member("web", "online"), member("db", "quarantined")));
     }
 
-    private record FixedProber(ProbeResponse response, boolean allowsPing) implements NodeConnectivityChecks.Prober {
+    private record FixedProber(ProbeOutcome response, boolean allowsPing) implements NodeConnectivityChecks.Prober {
         @Override
-        public ProbeResponse probe(String from, String to) {
+        public ProbeOutcome probe(String from, String to) {
             return response;
         }
 
@@ -77,7 +77,7 @@ class NodeConnectivityChecksTest {
                 "false | direct | false | warn the access policy denies pings from web to db"
             })
     void probeOverridesLastReport(boolean answered, String path, boolean allowsPing, String expected) {
-        var prober = new FixedProber(new ProbeResponse(answered, pair(DB, path, new NodeName("m1"), null)), allowsPing);
+        var prober = new FixedProber(new ProbeOutcome(answered, pair(DB, path, new NodeName("m1"), null)), allowsPing);
         DiagnosticResult finding = NodeConnectivityChecks.diagnose(
                         member("web", "online", pair(DB, "direct", null, 1L)), member("db", "online"), prober)
                 .get(2);

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
@@ -133,8 +133,7 @@ class FlowsCommandTest extends ClusterTestBase {
         assertPrints("apply --dry-run " + write("nodes: {job: {tags: []}}"), "would deny 1 recorded flow:");
 
         NodeId router = view(manager).node(new NodeName("db")).orElseThrow().id();
-        TestCluster.submit(
-                manager, new AdvertiseRoutes(router, List.of(Prefix.parse("203.0.113.0/24"))));
+        TestCluster.submit(manager, new AdvertiseRoutes(router, List.of(Prefix.parse("203.0.113.0/24"))));
         run("node routes db --approve 203.0.113.0/24");
         assertFlows(dryRun, "job 203.0.113.7 tcp/5432");
     }

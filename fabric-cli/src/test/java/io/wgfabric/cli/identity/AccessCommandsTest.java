@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -224,7 +224,7 @@ class AccessCommandsTest {
         JsonNode link = json(admin, "token create --role device --uses 60");
         for (String name : List.of("phone-1", "phone-2", "phone-3")) {
             Object request = Map.of("token", link.path("token"), "device", Map.of("name", name));
-            FabricClient.open(admin).call("POST", "/v1/devices/join", request, JsonNode.class);
+            ManagerApiClientFactory.forOperator(admin).call("POST", "/v1/devices/join", request, String.class);
         }
         String id = link.path("id").asString();
 

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.CapturedCliResult;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -12,16 +12,18 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.tokens.TokenInfo;
+import io.wgfabric.cli.support.CliFabric;
+import io.wgfabric.client.FabricClient;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -43,7 +45,7 @@ class SecretReconcilerTest extends ClusterTestBase {
     private boolean readOnly;
     private Instant now = Instant.now();
     private ManagerServer manager;
-    private RestFabricClient api;
+    private Fabric api;
 
     private final Secret secret = new Secret() {
         @Override
@@ -67,8 +69,8 @@ class SecretReconcilerTest extends ClusterTestBase {
         api = client("m1");
     }
 
-    private RestFabricClient client(String name) throws IOException {
-        return RestFabricClient.using(ManagerApiClientFactory.forLocalManager(cluster.dataDirectory(name)));
+    private Fabric client(String name) throws IOException {
+        return CliFabric.using(ManagerApiClientFactory.forLocalManager(cluster.dataDirectory(name)));
     }
 
     private SecretReconciler pass() {
@@ -86,7 +88,7 @@ class SecretReconcilerTest extends ClusterTestBase {
     }
 
     private List<String> tokenStates() {
-        return api.listTokens().value().stream().map(TokenInfo::state).sorted().toList();
+        return api.tokens().list().stream().map(TokenInfo::state).sorted().toList();
     }
 
     @Test
@@ -102,13 +104,19 @@ class SecretReconcilerTest extends ClusterTestBase {
     @Test
     void replacesPeerTokenThatIsUnusableOrOutdated() throws IOException {
         assertTrue(renews(PEERS));
-        api.revokeToken(value(TOKEN_ID), false);
+        api.tokens().revoke(value(TOKEN_ID));
         assertTrue(renews(PEERS), "revoked");
         stored.put(TOKEN_ID, "t-0123456789abc");
         assertTrue(renews(PEERS), "unknown");
         cluster.joinManager("m2", manager);
         assertTrue(renews(PEERS), "new manager");
-        assertTrue(renews(PEERS.withTag("site=cloud")), "new tag");
+        assertTrue(
+                renews(CreateTokenRequest.builder()
+                        .ttl(Duration.ofHours(24))
+                        .unlimited()
+                        .tags("site=cloud")
+                        .build()),
+                "new tag");
     }
 
     @Test
@@ -123,7 +131,7 @@ class SecretReconcilerTest extends ClusterTestBase {
         pass().reconcileManagerToken(secret, 2);
         assertEquals(List.of("revoked", "revoked", "used-up"), tokenStates());
         assertEquals(2, JoinToken.parseUnverified(value(TOKEN)).managers().size());
-        RestFabricClient second = client("m2");
+        Fabric second = client("m2");
         await().until(() -> pass().isLeader() != new SecretReconciler(second, now).isLeader());
     }
 
@@ -134,9 +142,9 @@ class SecretReconcilerTest extends ClusterTestBase {
         pass().reconcileCredential(secret, OperatorRole.ADMIN);
         assertEquals(first, value(CREDENTIAL));
 
-        RestFabricClient.open(Files.writeString(root.resolve(OPERATOR_FILE), value(OPERATOR_FILE)))
-                .revokeOperator(
-                        OperatorCredential.parse(first).orElseThrow().id().text());
+        FabricClient.open(Files.writeString(root.resolve(OPERATOR_FILE), value(OPERATOR_FILE)))
+                .operators()
+                .revoke(OperatorCredential.parse(first).orElseThrow().id().text());
         pass().reconcileCredential(secret, OperatorRole.ADMIN);
         assertNotEquals(first, value(CREDENTIAL));
     }
@@ -147,6 +155,6 @@ class SecretReconcilerTest extends ClusterTestBase {
         assertThrows(IOException.class, () -> renews(PEERS));
         assertThrows(IOException.class, () -> pass().reconcileCredential(secret, OperatorRole.VIEWER));
         assertEquals(List.of(), tokenStates());
-        assertEquals(1, api.listOperators().value().size());
+        assertEquals(1, api.operators().list().size());
     }
 }

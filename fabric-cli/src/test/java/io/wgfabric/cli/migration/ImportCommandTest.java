@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.devices.DeviceHandler;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
@@ -60,8 +60,7 @@ class ImportCommandTest {
         TestCluster.joinAsPeer(gateway, "gw", TestCluster.issueToken(manager, NodeRole.PEER, 1));
         List<Prefix> hub =
                 manager.fabric().view().cluster().orElseThrow().pools().subList(0, 1);
-        TestCluster.submit(
-                manager, new AdvertiseRoutes(gateway.identity().node(), hub));
+        TestCluster.submit(manager, new AdvertiseRoutes(gateway.identity().node(), hub));
     }
 
     @AfterAll
@@ -262,8 +261,8 @@ class ImportCommandTest {
         FabricStateView view = manager.fabric().view();
         // A peer that has only routes is given addresses from the cluster's own two pools.
         List<Prefix> ownPools = view.cluster().orElseThrow().pools().subList(0, 2);
-        boolean psk = view.sealedSecret(DeviceHandler.pskSecretName(device.id()))
-                .isPresent();
+        boolean psk =
+                view.sealedSecret(DeviceHandler.pskSecretName(device.id())).isPresent();
         int keepalive = Objects.requireNonNullElse(device.routing().tunnel(), DeviceTunnelOptions.DEFAULT)
                 .keepaliveSeconds();
         return Stream.concat(device.addresses().stream().map(Address::toPrefix), device.routing().approved().stream())

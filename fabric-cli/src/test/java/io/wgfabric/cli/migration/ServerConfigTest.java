@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
 import io.wgfabric.api.net.PublicKey;
 import java.io.IOException;
 import java.util.List;

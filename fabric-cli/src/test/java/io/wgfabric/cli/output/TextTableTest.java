@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.nodes.NodeCommand;
-import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -1,12 +1,12 @@
 package io.wgfabric.jgroups.internal;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.internal.membership.MemberId;
 import io.wgfabric.jgroups.internal.raft.MemberConfig;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.internal.log.RaftRole;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.MemberAccess;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;
 import java.io.IOException;

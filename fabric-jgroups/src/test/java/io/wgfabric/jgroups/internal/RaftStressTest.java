@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.internal.InterceptedCluster.Delivery;
 import io.wgfabric.jgroups.internal.storage.DurableLog;

@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.internal;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import java.io.DataInput;

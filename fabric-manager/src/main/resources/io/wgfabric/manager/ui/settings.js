@@ -22,9 +22,11 @@ async function editMeshSettings(context) {
   if (values) {
     await runAction(async () => {
       const rotateEverySeconds = Math.round(values.days * DAY_SECONDS) || undefined;
-      await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds, relayMbps: Number(values.relay), mtu: Number(values.mtu), flowLogs: values.flows === "on" }, mesh.etag);
-      if ((values.preshared === "on") !== mesh.presharedKeys) {
-        await mutate("PUT", "/v1/mesh/preshared-keys", { enabled: !mesh.presharedKeys });
+      // Settings that this form does not show keep their values.
+      const { hubs, presharedKeys, pendingRotations, etag, ...settings } = mesh;
+      await mutate("PUT", "/v1/mesh", { ...settings, topology: values.topology, rotateEverySeconds, relayMbps: Number(values.relay), mtu: Number(values.mtu), flowLogs: values.flows === "on" }, etag);
+      if ((values.preshared === "on") !== presharedKeys) {
+        await mutate("PUT", "/v1/mesh/preshared-keys", { enabled: !presharedKeys });
       }
     }, "Changes saved");
     context.refresh();

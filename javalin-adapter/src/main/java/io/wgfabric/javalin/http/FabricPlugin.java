@@ -18,7 +18,12 @@ import io.wgfabric.manager.http.RequestHandler;
 public final class FabricPlugin extends Plugin<Void> {
     private final EmbeddedManager manager;
 
+    /** @throws IllegalArgumentException unless the manager was built with {@code withoutListener()} */
     public FabricPlugin(EmbeddedManager manager) {
+        if (manager.hasListener()) {
+            throw new IllegalArgumentException(
+                    "the manager already listens on its port; build it with withoutListener()");
+        }
         this.manager = manager;
     }
 

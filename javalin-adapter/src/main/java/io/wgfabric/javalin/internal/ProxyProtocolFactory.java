@@ -2,15 +2,15 @@ package io.wgfabric.javalin.internal;
 
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Connector;
-import org.eclipse.jetty.server.ProxyConnectionFactory.ProxyEndPoint;
 import org.eclipse.jetty.server.ProxyConnectionFactory;
+import org.eclipse.jetty.server.ProxyConnectionFactory.ProxyEndPoint;
 
 /** Reads the PROXY protocol header, but only from the configured pass-through proxies. Thread-safe. */
 final class ProxyProtocolFactory extends ProxyConnectionFactory {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -39,7 +39,7 @@ class HandshakeLimiterTest {
             for (int i = 0; i < 20; i++) {
                 var failure = assertThrows(ControlPlaneException.class, () -> client.openStream("/v1/watch"));
                 assertTrue(
-                        failure.is(ApiProblemType.OVERLOADED) && failure.isTransient() && failure.hadNoEffect(),
+                        failure.is(ProblemType.OVERLOADED) && failure.isTransient() && failure.hadNoEffect(),
                         failure::toString);
                 assertSame(failure, client.streamConnectFailure());
             }

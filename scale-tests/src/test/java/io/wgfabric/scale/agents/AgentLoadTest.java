@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -105,7 +106,7 @@ final class AgentLoadTest {
                     .map(tag -> List.of(PolicySelector.parse("tag:" + tag)))
                     .map(group -> new AccessRule(group, group, null))
                     .toList();
-            admin.call("PUT", "/v1/policy", new AccessPolicy(null, rules, null), Void.class);
+            admin.call("PUT", "/v1/policy", new AccessPolicy(new TreeMap<>(), rules, List.of()), Void.class);
         }
         return tags.stream()
                 .map(tag -> CreateTokenRequest.builder()

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;

@@ -3,7 +3,7 @@ package io.wgfabric.scale.agents;
 import io.wgfabric.agent.internal.heartbeat.HeartbeatSender;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;

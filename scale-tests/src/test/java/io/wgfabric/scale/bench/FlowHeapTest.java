@@ -3,17 +3,17 @@ package io.wgfabric.scale.bench;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowResult;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.internal.flows.FlowCursor;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -71,8 +71,7 @@ class FlowHeapTest {
         private Flood() {}
 
         public static void main(String[] arguments) throws Exception {
-            try (var cluster = DefaultEmbeddedFabric.inMemory(
-                            List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system());
+            try (var cluster = CoreServices.inMemory(List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system());
                     FlowStore store = FlowStore.attach(cluster.fabric(), Path.of(arguments[0]), MAX_BYTES)) {
                 List<Node> nodes = FlowQueryBenchmark.joinNodes(
                         cluster,

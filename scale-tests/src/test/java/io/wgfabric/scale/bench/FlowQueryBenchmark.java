@@ -2,29 +2,29 @@ package io.wgfabric.scale.bench;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowResult;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.wire.FlowReport;
@@ -55,8 +55,7 @@ public final class FlowQueryBenchmark {
 
     public static void main(String[] arguments) throws Exception {
         try (BenchmarkRun run = BenchmarkRun.begin("flow-queries");
-                var cluster =
-                        DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system())) {
+                var cluster = CoreServices.inMemory(List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system())) {
             FabricStateReplica fabric = cluster.fabric();
             List<Node> nodes = joinNodes(cluster, CreateTokenRequest.builder());
             Path directory = run.workDirectory().resolve("flows");
@@ -94,7 +93,7 @@ public final class FlowQueryBenchmark {
         }
     }
 
-    static List<Node> joinNodes(DefaultEmbeddedFabric cluster, CreateTokenRequest.Builder grants) {
+    static List<Node> joinNodes(CoreServices cluster, CreateTokenRequest.Builder grants) {
         FabricStateReplica fabric = cluster.fabric();
         submit(fabric, new SetMeshSettings(MeshSettings.DEFAULT.withFlowLogs(true)));
         TokenId token = cluster.tokens()

@@ -1,18 +1,18 @@
 package io.wgfabric.scale.bench;
 
 import com.sun.net.httpserver.HttpsServer;
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Topology;
-import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
@@ -36,10 +36,10 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     private static final Actor ACTOR = Actor.application("bench");
 
-    private final DefaultEmbeddedFabric fabric;
+    private final CoreServices fabric;
     private final String token;
 
-    private JoinBenchmarkManagerMain(DefaultEmbeddedFabric fabric, String token) {
+    private JoinBenchmarkManagerMain(CoreServices fabric, String token) {
         this.fabric = fabric;
         this.token = token;
     }
@@ -51,16 +51,20 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .map(peer -> peer.getHostString() + ":" + PORT)
                 .toList();
         System.setProperty("sun.net.httpserver.nodelay", "true");
-        EmbeddedManager.Builder builder = EmbeddedManager.builder(config.dataDirectory(), members, SECRET)
+        EmbeddedManager.Builder builder = EmbeddedManager.builder(config.dataDirectory())
+                .members(members, SECRET)
+                .withoutListener()
                 .self(members.get(config.index()))
-                .pools(List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48")));
+                .pools("100.64.0.0/10", "fd77:1::/48");
         EmbeddedManager manager = builder.start();
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
         server.setExecutor(Executors.newFixedThreadPool(8));
         server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.start();
-        var fabric = (DefaultEmbeddedFabric) manager.ready().join();
+        manager.awaitReady(Duration.ofMinutes(10));
+        CoreServices fabric =
+                InProcessTransport.contextOf(manager.as("benchmark")).api();
         RequestId requestId = new RequestId(config.id());
         CreateTokenRequest request = CreateTokenRequest.builder()
                 .unlimited()
@@ -71,7 +75,8 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .toCompletableFuture()
                 .join()
                 .text();
-        MeshSettings policy = new MeshSettings(Topology.parse(System.getProperty("bench.topology", "hub")), null);
+        MeshSettings policy =
+                MeshSettings.DEFAULT.withTopology(Topology.parse(System.getProperty("bench.topology", "hub")));
         fabric.fabric()
                 .submit(ACTOR, new RequestId("topology"), new SetMeshSettings(policy))
                 .toCompletableFuture()

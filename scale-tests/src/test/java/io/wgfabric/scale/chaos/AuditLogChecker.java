@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.audit.AuditEntryInfo;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
-import io.wgfabric.manager.client.model.AuditEntryInfo;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
@@ -81,7 +81,7 @@ final class AuditLogChecker {
             }
             List<AuditEntry> items = Stream.of(
                             Json.mapper().treeToValue(page.get().path("items"), AuditEntryInfo[].class))
-                    .map(AuditEntryInfo::toEntry)
+                    .map(AuditEntry::of)
                     .toList();
             items.forEach(entry -> add(host, entry));
             if (items.size() < PAGE_SIZE) {

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
@@ -8,8 +8,8 @@ import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.scale.history.RecordedOperation;
-import io.wgfabric.scale.history.UserLinearizabilityModel.Action;
 import io.wgfabric.scale.history.UserLinearizabilityModel;
+import io.wgfabric.scale.history.UserLinearizabilityModel.Action;
 import java.util.List;
 import java.util.Map;
 

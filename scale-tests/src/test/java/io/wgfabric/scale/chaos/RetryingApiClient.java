@@ -1,9 +1,9 @@
 package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.cluster.RestClient;
 import io.wgfabric.simulation.internal.cluster.RestClient.Completion;
 import io.wgfabric.simulation.internal.cluster.RestClient.Response;
-import io.wgfabric.simulation.internal.cluster.RestClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;

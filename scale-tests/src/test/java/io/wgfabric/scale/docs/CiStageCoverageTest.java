@@ -104,7 +104,8 @@ final class CiStageCoverageTest {
 
     private boolean dependsOn(Path module, Path dependency) {
         Set<String> artifacts = matches(
-                "<dependency>\\s*<groupId>io.wgfabric</groupId>\\s*<artifactId>(.+?)<", read(module.resolve("pom.xml")));
+                "<dependency>\\s*<groupId>io.wgfabric</groupId>\\s*<artifactId>(.+?)<",
+                read(module.resolve("pom.xml")));
         return module.equals(dependency)
                 || modules.stream()
                         .filter(each -> artifacts.containsAll(

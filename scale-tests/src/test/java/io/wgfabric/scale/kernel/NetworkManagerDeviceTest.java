@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceConfig;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceConfig;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.manager.internal.devices.WireGuardClientConfigWriter;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ final class NetworkManagerDeviceTest {
                 new GatewaySettings(gatewayKey.publicKey(), "10.77.0.1", 51_822, List.of(Address.parse(dns))),
                 null,
                 Stream.of(allowed.split(" ")).map(Prefix::parse).toList(),
-                null,
+                List.of(),
                 false);
         return new WireGuardClientConfigWriter(config, deviceKey).conf();
     }

@@ -4,12 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.javalin.Javalin;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.scale.support.NamespaceTestBase;
@@ -99,8 +96,9 @@ final class PlainWireGuardNodeTest extends NamespaceTestBase {
         private Application() {}
 
         public static void main(String[] arguments) {
-            EmbeddedManager manager = EmbeddedManager.builder(
-                            Path.of(System.getenv("FABRIC_DATA")), List.of(System.getenv("ADDRESS")), "test".repeat(8))
+            EmbeddedManager manager = EmbeddedManager.builder(Path.of(System.getenv("FABRIC_DATA")))
+                    .members(List.of(System.getenv("ADDRESS")), "test".repeat(8))
+                    .withoutListener()
                     .name(System.getenv("FABRIC_NAME"))
                     .tunnel()
                     .start();
@@ -109,27 +107,21 @@ final class PlainWireGuardNodeTest extends NamespaceTestBase {
                         config.routes.post(
                                 "/plain",
                                 request -> request.result(join(
-                                        manager.fabric(), field -> Objects.requireNonNull(request.formParam(field)))));
+                                        manager.as("application"),
+                                        field -> Objects.requireNonNull(request.formParam(field)))));
                     })
                     .start();
-            manager.ready().join();
+            manager.awaitReady(Duration.ofMinutes(2));
             System.out.println(READY);
         }
 
-        private static String join(EmbeddedFabric fabric, UnaryOperator<String> form) {
+        private static String join(Fabric fabric, UnaryOperator<String> form) {
             String name = form.apply("name");
-            Endpoint endpoint = form.apply("endpoint").isEmpty() ? null : Endpoint.parse(form.apply("endpoint"));
-            return fabric.nodes()
-                    .joinPlain(
-                            new RequestId(name),
-                            form.apply("token"),
-                            new NodeName(name),
-                            PublicKey.parse(form.apply("key")),
-                            endpoint)
-                    .thenCompose(node -> fabric.configs().get(node.id()))
-                    .toCompletableFuture()
-                    .join()
-                    .toWgQuick(KEY_FILE);
+            String endpoint = form.apply("endpoint").isEmpty() ? null : form.apply("endpoint");
+            NodeInfo node = fabric.withIdempotencyKey(name)
+                    .nodes()
+                    .joinPlain(form.apply("token"), name, form.apply("key"), endpoint);
+            return fabric.configs().get(node.id().text()).toWgQuick(KEY_FILE);
         }
     }
 }

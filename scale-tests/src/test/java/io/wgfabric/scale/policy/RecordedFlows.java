@@ -3,11 +3,11 @@ package io.wgfabric.scale.policy;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.scale.policy.RecordedFlows;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;

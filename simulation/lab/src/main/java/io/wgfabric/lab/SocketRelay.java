@@ -2,8 +2,8 @@ package io.wgfabric.lab;
 
 import io.wgfabric.simulation.TestClusterException;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;

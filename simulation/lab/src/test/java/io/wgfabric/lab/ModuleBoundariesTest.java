@@ -4,20 +4,24 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.core.ConfigVerifier;
-import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.configs.DefaultNodeConfig;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.client.internal.rest.RestClient;
+import io.wgfabric.manager.internal.server.ManagerListener;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +30,11 @@ import org.junit.jupiter.api.Test;
 /** Enforces the module dependency rules. docs/concepts/architecture.md describes the modules. */
 @Tag("slow")
 final class ModuleBoundariesTest {
+    /** The packages of the features, in the modules that are organized by feature. The group is the module. */
+    private static final Pattern FEATURE_PACKAGE = Pattern.compile(
+            "io\\.wgfabric\\.(api|client|core|manager|cli)(?:\\.internal)?\\.(?:audit|cluster|configs|devices|dns|flows|identity"
+                    + "|ipam|keys|managers|mesh|metrics|nodes|policy|routes|services|tenants|tokens)");
+
     private static JavaClasses productionClasses = new ClassFileImporter().importClasses();
 
     @BeforeAll
@@ -58,6 +67,34 @@ final class ModuleBoundariesTest {
     @Test
     void apiDependsOnlyOnJdk() {
         assertOnlyJdkDependencies("io.wgfabric.api..");
+    }
+
+    @Test
+    void clientDoesNotDependOnServer() {
+        assertNoDependency(
+                "io.wgfabric.client..",
+                "io.wgfabric.core..",
+                "io.wgfabric.manager..",
+                "io.wgfabric.jgroups..",
+                "org.jgroups..",
+                "org.eclipse.jetty..");
+    }
+
+    /** Whatever the CLI can do, an application can do too. The exceptions are sign-in and a node's calls about itself. */
+    @Test
+    void cliCallsManagersThroughJavaApi() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.wgfabric.cli..")
+                .and()
+                .haveNameNotMatching(".*\\.(CliFabric|LoginCommand|PeerCommand|SetPortCommand|LocalGateway)(\\$.*)?")
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "a request is sent",
+                        access -> access.getTargetOwner().isEquivalentTo(RestClient.class)
+                                || (access.getTargetOwner().isEquivalentTo(ControlPlaneClient.class)
+                                        && access.getName().matches("call.*|open.*"))))
+                .check(productionClasses);
     }
 
     @Test
@@ -143,15 +180,45 @@ final class ModuleBoundariesTest {
     }
 
     @Test
+    void modulesHaveNoDependencyCycles() {
+        SlicesRuleDefinition.slices()
+                .matching("io.wgfabric.(*)..")
+                .should()
+                .beFreeOfCycles()
+                .check(productionClasses);
+    }
+
+    private static DescribedPredicate<JavaClass> featureOf(String module) {
+        return DescribedPredicate.describe("a feature of " + module, type -> {
+            Matcher feature = FEATURE_PACKAGE.matcher(type.getPackageName());
+            return feature.matches() && feature.group(1).equals(module);
+        });
+    }
+
+    @Test
     void packagesHaveNoDependencyCycles() {
         SlicesRuleDefinition.slices()
                 .matching("io.wgfabric.(**)")
                 .should()
                 .beFreeOfCycles()
-                // These public types create the implementation of a public interface.
-                .ignoreDependency(EmbeddedFabric.class, DefaultEmbeddedFabric.class)
-                .ignoreDependency(ConfigVerifier.class, DefaultNodeConfig.class)
-                .ignoreDependency(FabricClient.class, RestFabricClient.class)
+                // Features use each other, and the registries of their module list them.
+                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.api.."), featureOf("api"))
+                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.client.."), featureOf("client"))
+                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.core.."), featureOf("core"))
+                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.manager.."), featureOf("manager"))
+                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.cli.."), featureOf("cli"))
+                // The embedded manager loads the service that serves it.
+                .ignoreDependency(
+                        JavaClass.Predicates.equivalentTo(ManagerListener.class),
+                        JavaClass.Predicates.resideInAnyPackage("io.wgfabric.manager"))
+                // An actor is public, but the limits of its fields are not.
+                .ignoreDependency(
+                        JavaClass.Predicates.belongToAnyOf(Actor.class),
+                        JavaClass.Predicates.belongToAnyOf(IdentityProvider.class))
+                // A rejection consists of a public problem type and a public message.
+                .ignoreDependency(
+                        JavaClass.Predicates.belongToAnyOf(CommandRejection.class),
+                        JavaClass.Predicates.belongToAnyOf(ProblemType.class, Message.class))
                 // A message is public, but the catalog that creates and renders it is not.
                 .ignoreDependency(MessageCode.class, Message.class)
                 // The facade of the test kit shares a package with the values that its implementation returns.
@@ -165,6 +232,8 @@ final class ModuleBoundariesTest {
     void noPackageHasMoreThanThirtyClasses() {
         Map<String, Long> sizes = productionClasses.stream()
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                // A generated record builder is not a source file.
+                .filter(type -> !productionClasses.contain(type.getName() + "$With"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
         sizes.forEach((name, size) -> assertTrue(size <= 30, name + " has " + size + " classes; split it by concern"));
     }

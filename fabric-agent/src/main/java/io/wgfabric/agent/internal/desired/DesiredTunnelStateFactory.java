@@ -10,13 +10,13 @@ import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.InterfaceKeyAndPort;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.peering.HubSelector;
 import io.wgfabric.protocol.internal.peering.RoutePlan;
@@ -92,8 +92,8 @@ public final class DesiredTunnelStateFactory {
     /** Returns the private key and listen port for one of this node's two WireGuard interfaces. */
     private static InterfaceKeyAndPort slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         // The phase that installs a new key starts once all online nodes have left the interface.
-        KeyRotation.Phase switchPhase =
-                slot == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
+        KeyRotationPhase switchPhase =
+                slot == InterfaceSlot.MAIN ? KeyRotationPhase.MOVE_BACK : KeyRotationPhase.REKEY_SPARE;
         return new InterfaceKeyAndPort(
                 KeySelector.key(self, keys, slot), self.endpoints().port(slot), KeySelector.phase(self) == switchPhase);
     }

@@ -1,11 +1,11 @@
 package io.wgfabric.agent.internal.dns;
 
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

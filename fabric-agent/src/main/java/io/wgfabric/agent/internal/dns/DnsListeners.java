@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal.dns;
 
 import io.wgfabric.api.net.Endpoint;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.dns;
 
 import io.wgfabric.agent.internal.wireguard.RouteConfig.ExitDns;
+import io.wgfabric.api.dns.DnsName;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.ClusterServices;
@@ -10,8 +10,8 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;

@@ -1,12 +1,12 @@
 package io.wgfabric.agent.internal.dns;
 
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,10 +1,11 @@
 package io.wgfabric.agent.internal.dns;
 
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.internal.state.DnsRecordType;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -28,7 +29,7 @@ final class OverlayNames {
         Map<String, List<Address>> names = new LinkedHashMap<>(nodes);
         for (DnsRecord record : records(netmap)) {
             Address address = record.address();
-            if (!record.name().isHostName() || (address == null && record.type() != DnsRecord.Type.CNAME)) {
+            if (!record.name().isHostName() || (address == null && record.type() != DnsRecordType.CNAME)) {
                 continue;
             }
             names.merge(

@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal.dns;
 
 import io.wgfabric.agent.internal.dns.HostDnsProbe.Result;
 import io.wgfabric.api.net.Address;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

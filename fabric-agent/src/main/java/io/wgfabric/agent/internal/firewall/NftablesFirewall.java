@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.SystemEventMonitor;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;

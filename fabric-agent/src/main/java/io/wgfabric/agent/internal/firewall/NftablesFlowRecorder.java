@@ -1,10 +1,10 @@
 package io.wgfabric.agent.internal.firewall;
 
-import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.agent.internal.flows.FlowRecorder;
+import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

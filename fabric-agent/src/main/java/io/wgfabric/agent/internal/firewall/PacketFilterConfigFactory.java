@@ -1,13 +1,13 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;

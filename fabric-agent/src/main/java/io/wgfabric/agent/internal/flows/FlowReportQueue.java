@@ -1,14 +1,14 @@
 package io.wgfabric.agent.internal.flows;
 
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.wire.FlowReport;
 import io.wgfabric.protocol.internal.wire.FlowReport.Entry;
 import io.wgfabric.protocol.internal.wire.FlowReport.Host;
 import io.wgfabric.protocol.internal.wire.FlowReport.Overflow;
-import io.wgfabric.protocol.internal.wire.FlowReport;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -4,16 +4,16 @@ import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.underlay.EndpointDiscovery;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
@@ -21,8 +21,8 @@ import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.SetIpv6Request;
 import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -160,7 +160,7 @@ public final class EndpointPublisher {
             var request = new UpdateEndpointsRequest(endpoints, null);
             client.call("PUT", "/v1/nodes/" + identity.node() + "/endpoints", request, Void.class);
         } catch (ControlPlaneException e) {
-            boolean warn = e.is(ApiProblemType.NODE_IN_TWO_PLACES)
+            boolean warn = e.is(ProblemType.NODE_IN_TWO_PLACES)
                     && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));
             if (warn && cloneWarningBackoff == null) {
                 cloneWarningBackoff = new LogMessageThrottle(clock.nanoTime());

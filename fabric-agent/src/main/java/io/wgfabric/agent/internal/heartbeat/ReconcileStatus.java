@@ -6,7 +6,7 @@ import io.wgfabric.agent.internal.wireguard.ReconcilePlan;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;

@@ -11,7 +11,7 @@ import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
 import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.OperatingSystem;
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
@@ -23,12 +23,12 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
-import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -372,9 +372,9 @@ public final class StatusReporter {
             warnIfUnreachable(e);
             health.resetIsolation();
             paths.verifyRelays();
-            if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
+            if (e.is(ProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
-            } else if (e.is(ApiProblemType.AGENT_TOO_OLD) && !warnedTooOld) {
+            } else if (e.is(ProblemType.AGENT_TOO_OLD) && !warnedTooOld) {
                 LOGGER.log(Level.ERROR, "A manager rejects the heartbeats of this node: {0}", e.getMessage());
                 warnedTooOld = true;
             }

@@ -1,21 +1,21 @@
 package io.wgfabric.agent.internal.keys;
 
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.UUID;
@@ -87,7 +87,7 @@ public final class KeyRotator {
             client.call("POST", "/v1/nodes/" + node + "/keys", request, Void.class, requestId);
         } catch (ControlPlaneException e) {
             // A pass that runs before the netmap lists the key publishes it again.
-            Level level = e.is(Reason.ROTATION_WRONG_PHASE) ? Level.DEBUG : Level.INFO;
+            Level level = e.is(ProblemType.ROTATION_WRONG_PHASE) ? Level.DEBUG : Level.INFO;
             LOGGER.log(level, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
         } finally {
             publishing.set(false);

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.keys;
 
-import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
@@ -25,15 +25,15 @@ public final class KeySelector {
             return keys.current(slot);
         }
         boolean published = self.keys().key(slot).equals(next.publicKey());
-        boolean slotUnused = slot == InterfaceSlot.SPARE && phase(self) == KeyRotation.Phase.REKEY_SPARE;
+        boolean slotUnused = slot == InterfaceSlot.SPARE && phase(self) == KeyRotationPhase.REKEY_SPARE;
         return published || slotUnused ? next : keys.current(slot);
     }
 
-    static KeyRotation.Phase rekeyPhase(InterfaceSlot slot) {
-        return slot == InterfaceSlot.MAIN ? KeyRotation.Phase.REKEY_MAIN : KeyRotation.Phase.REKEY_SPARE;
+    static KeyRotationPhase rekeyPhase(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? KeyRotationPhase.REKEY_MAIN : KeyRotationPhase.REKEY_SPARE;
     }
 
-    public static KeyRotation.@Nullable Phase phase(Member self) {
+    public static @Nullable KeyRotationPhase phase(Member self) {
         return self.rotation() == null ? null : self.rotation().phase();
     }
 

@@ -3,22 +3,22 @@ package io.wgfabric.agent.internal.keys;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.client.Backoff;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeyStore;
-import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
+import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -131,7 +131,7 @@ public final class PresharedKeyCache {
     }
 
     private static boolean hasPublishedSpareKey(Member member) {
-        return member.usesSpare() || KeySelector.phase(member) == KeyRotation.Phase.READY;
+        return member.usesSpare() || KeySelector.phase(member) == KeyRotationPhase.READY;
     }
 
     private List<PeerPair> missing() {

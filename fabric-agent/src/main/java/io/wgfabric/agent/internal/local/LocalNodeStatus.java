@@ -21,14 +21,14 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelPath;
-import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
@@ -100,7 +100,7 @@ public record LocalNodeStatus(
             InterfaceSlot slot,
             TunnelPath path,
             @Nullable NodeName via,
-            TunnelStatus.@Nullable Transport transport,
+            @Nullable RelayTransport transport,
             @Nullable Endpoint endpoint,
             @Nullable Instant lastHandshake,
             long receivedBytes,

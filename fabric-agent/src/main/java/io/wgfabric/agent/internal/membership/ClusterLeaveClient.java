@@ -15,8 +15,7 @@ import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
@@ -26,8 +25,8 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -57,7 +56,7 @@ public final class ClusterLeaveClient {
         try (ControlPlaneClient client = NodeClientFactory.of(store)) {
             client.call("DELETE", "/v1/nodes/" + node, null, Void.class);
         } catch (ControlPlaneException e) {
-            boolean alreadyRemoved = e.is(ApiProblemType.NODE_REMOVED) || e.is(Reason.NODE_UNKNOWN);
+            boolean alreadyRemoved = e.is(ProblemType.NODE_REMOVED) || e.is(ProblemType.NODE_UNKNOWN);
             if (!alreadyRemoved) {
                 throw e;
             }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.internal.netmap;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import java.util.Optional;
 
@@ -13,8 +13,8 @@ import java.util.Optional;
 public record Exclusion(boolean expired, String reason) {
     /** Returns the exclusion that a manager's error reports, if any. */
     public static Optional<Exclusion> of(String problemType, String message) {
-        boolean expired = problemType.equals(ApiProblemType.NODE_EXPIRED.slug());
-        return expired || problemType.equals(ApiProblemType.NODE_QUARANTINED.slug())
+        boolean expired = problemType.equals(ProblemType.NODE_EXPIRED.slug());
+        return expired || problemType.equals(ProblemType.NODE_QUARANTINED.slug())
                 ? Optional.of(new Exclusion(expired, NetmapStreamClient.exclusionReason(message)))
                 : Optional.empty();
     }

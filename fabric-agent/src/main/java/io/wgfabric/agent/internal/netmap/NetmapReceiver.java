@@ -2,7 +2,7 @@ package io.wgfabric.agent.internal.netmap;
 
 import io.wgfabric.agent.internal.membership.CertificateRenewer;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -15,8 +15,8 @@ import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -243,7 +243,7 @@ public final class NetmapReceiver implements AutoCloseable {
 
         @Override
         public void onRejected(String slug, String message, StateVersion asOf) {
-            if (slug.equals(ApiProblemType.NODE_UNRECOGNIZED.slug())) {
+            if (slug.equals(ProblemType.NODE_UNRECOGNIZED.slug())) {
                 if (replaceable && asOf.epoch() > netmapStore.latestVersion().epoch()) {
                     removalReason = NetmapStreamClient.LOST_IN_RESTORE;
                     onChange.run();
@@ -255,10 +255,10 @@ public final class NetmapReceiver implements AutoCloseable {
                         Level.INFO, "Ignoring an error from a manager whose cluster state is outdated: {0}", message);
                 return;
             }
-            if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
+            if (slug.equals(ProblemType.NODE_REMOVED.slug())) {
                 removalReason = NetmapStreamClient.exclusionReason(message);
                 onChange.run();
-            } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
+            } else if (slug.equals(ProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();
             } else {
                 Exclusion.of(slug, message)

@@ -2,7 +2,7 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import java.io.IOException;
@@ -75,9 +75,9 @@ public record PathReport(
     }
 
     /** Returns the protocol with which this node reaches a relay. */
-    public TunnelStatus.Transport transportTo(NodeId relay) {
+    public RelayTransport transportTo(NodeId relay) {
         boolean tls = relays.stream()
                 .anyMatch(status -> status.node().equals(relay) && status.transport() == RelayStatus.Transport.TLS);
-        return tls ? TunnelStatus.Transport.TLS : TunnelStatus.Transport.UDP;
+        return tls ? RelayTransport.TLS : RelayTransport.UDP;
     }
 }

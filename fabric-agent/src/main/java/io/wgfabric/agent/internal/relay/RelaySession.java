@@ -5,7 +5,7 @@ import io.wgfabric.agent.internal.relay.RelayStatus.Transport;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;

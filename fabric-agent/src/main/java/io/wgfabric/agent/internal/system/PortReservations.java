@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal.system;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.DatagramSocket;
 import java.net.SocketException;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.wgfabric.agent.internal.underlay;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.util.List;
 import java.util.Optional;

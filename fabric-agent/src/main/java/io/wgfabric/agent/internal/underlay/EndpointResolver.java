@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.underlay;
 
 import io.wgfabric.api.net.Endpoint;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,12 +1,12 @@
 package io.wgfabric.agent.internal.underlay;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.time.Instant;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.wgfabric.agent.internal.underlay;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;

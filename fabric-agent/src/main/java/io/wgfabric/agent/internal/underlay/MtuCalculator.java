@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.underlay;
 
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 

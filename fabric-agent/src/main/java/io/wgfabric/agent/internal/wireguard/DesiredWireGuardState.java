@@ -1,6 +1,6 @@
 package io.wgfabric.agent.internal.wireguard;
 
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;

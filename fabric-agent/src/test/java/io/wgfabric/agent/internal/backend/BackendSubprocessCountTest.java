@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
+import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.routing.Iproute2Client.LinkSnapshot;
 import io.wgfabric.agent.internal.routing.Iproute2Client.LinkState;
-import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;

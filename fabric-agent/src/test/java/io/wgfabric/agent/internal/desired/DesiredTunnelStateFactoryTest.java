@@ -22,19 +22,19 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.peering.HubSelector;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
@@ -54,17 +54,18 @@ class DesiredTunnelStateFactoryTest {
     private final WireGuardKeys ownKeys = WireGuardKeys.generate();
     private final NodePublicKeys otherKeys = WireGuardKeys.generate().publicKeys();
 
-    private static Member member(long id, NodePublicKeys keys, List<Address> underlay, @Nullable Phase phase) {
+    private static Member member(
+            long id, NodePublicKeys keys, List<Address> underlay, @Nullable KeyRotationPhase phase) {
         KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         List<Address> overlay = addresses("10.0.0." + id, "fd00::" + id);
         return peerMember(id, keys, overlay, underlay, rotation);
     }
 
-    private Member self(@Nullable Phase phase) {
+    private Member self(@Nullable KeyRotationPhase phase) {
         return member(1, ownKeys.publicKeys(), underlay(1), phase);
     }
 
-    private Member other(@Nullable Phase phase) {
+    private Member other(@Nullable KeyRotationPhase phase) {
         return member(2, otherKeys, underlay(2), phase);
     }
 
@@ -103,7 +104,7 @@ class DesiredTunnelStateFactoryTest {
         return DesiredTunnelStateFactory.of(netmap, self, keys, context);
     }
 
-    private DesiredPeer peer(@Nullable Phase ownPhase, @Nullable Phase peerPhase) {
+    private DesiredPeer peer(@Nullable KeyRotationPhase ownPhase, @Nullable KeyRotationPhase peerPhase) {
         return desired(ownKeys, self(ownPhase), other(peerPhase)).peers().get(0);
     }
 
@@ -113,7 +114,7 @@ class DesiredTunnelStateFactoryTest {
 
         assertTrue(KeySelector.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
         assertFalse(KeySelector.isMissingKeys(self(null), ownKeys));
-        assertFalse(KeySelector.isMissingKeys(member(1, older, underlay(1), Phase.REKEY_SPARE), ownKeys));
+        assertFalse(KeySelector.isMissingKeys(member(1, older, underlay(1), KeyRotationPhase.REKEY_SPARE), ownKeys));
     }
 
     @Test
@@ -126,17 +127,18 @@ class DesiredTunnelStateFactoryTest {
 
     @Test
     void usesSpareInterfaceWhileEitherEndHasLeftMain() {
-        assertEquals(1, peer(Phase.MOVE_OUT, null).slot());
-        assertEquals(1, peer(null, Phase.REKEY_MAIN).slot());
-        assertEquals(1, peer(Phase.MOVE_BACK, Phase.MOVE_OUT).slot());
-        assertEquals(0, peer(Phase.MOVE_BACK, null).slot());
-        assertEquals(0, peer(Phase.WAITING, Phase.WAITING).slot());
+        assertEquals(1, peer(KeyRotationPhase.MOVE_OUT, null).slot());
+        assertEquals(1, peer(null, KeyRotationPhase.REKEY_MAIN).slot());
+        assertEquals(
+                1, peer(KeyRotationPhase.MOVE_BACK, KeyRotationPhase.MOVE_OUT).slot());
+        assertEquals(0, peer(KeyRotationPhase.MOVE_BACK, null).slot());
+        assertEquals(0, peer(KeyRotationPhase.WAITING, KeyRotationPhase.WAITING).slot());
     }
 
     @Test
     void preparesSpareInterfaceBeforePublishingKey() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
-        DesiredWireGuardState network = desired(keys, self(Phase.REKEY_SPARE), other(null));
+        DesiredWireGuardState network = desired(keys, self(KeyRotationPhase.REKEY_SPARE), other(null));
         assertNotNull(network.spare());
         assertEquals(keys.next(InterfaceSlot.SPARE), network.spare().privateKey());
         assertEquals(otherKeys.spare(), network.peers().get(0).spareKey());
@@ -145,11 +147,11 @@ class DesiredTunnelStateFactoryTest {
 
     @Test
     void installsKeyInItsPhaseWithoutWaitingForPeers() {
-        for (Phase phase : Phase.values()) {
+        for (KeyRotationPhase phase : KeyRotationPhase.values()) {
             DesiredWireGuardState network = desired(ownKeys, self(phase), other(null));
-            assertEquals(phase == Phase.MOVE_BACK, network.main().force());
+            assertEquals(phase == KeyRotationPhase.MOVE_BACK, network.main().force());
             assertEquals(
-                    phase == Phase.REKEY_SPARE,
+                    phase == KeyRotationPhase.REKEY_SPARE,
                     network.spare() != null && network.spare().force());
         }
     }
@@ -161,13 +163,13 @@ class DesiredTunnelStateFactoryTest {
         NodePublicKeys published =
                 new NodePublicKeys(next.publicKey(), ownKeys.publicKeys().spare());
         Member other = other(null);
-        for (Phase phase : List.of(Phase.MOVE_OUT, Phase.REKEY_MAIN)) {
+        for (KeyRotationPhase phase : List.of(KeyRotationPhase.MOVE_OUT, KeyRotationPhase.REKEY_MAIN)) {
             Member self = self(phase);
             assertEquals(
                     keys.current(InterfaceSlot.MAIN),
                     desired(keys, self, other).main().privateKey());
         }
-        Member self = member(1, published, underlay(1), Phase.MOVE_BACK);
+        Member self = member(1, published, underlay(1), KeyRotationPhase.MOVE_BACK);
         assertEquals(next, desired(keys, self, other).main().privateKey());
     }
 
@@ -213,7 +215,7 @@ class DesiredTunnelStateFactoryTest {
     @Test
     void unpublishedKeyHasNoPsk() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
-        Member self = member(1, ownKeys.publicKeys().withGeneration(1), underlay(1), Phase.REKEY_SPARE);
+        Member self = member(1, ownKeys.publicKeys().withGeneration(1), underlay(1), KeyRotationPhase.REKEY_SPARE);
         Member other = member(2, otherKeys.withGeneration(1), underlay(2), null);
         LocalContext context = new LocalContext(
                 TestFixtures.activePaths(netmap(self, other), self),

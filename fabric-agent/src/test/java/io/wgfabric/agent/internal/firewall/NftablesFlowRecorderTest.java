@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
+import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Flow;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.PortRange.Protocol;
 import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.PortRange.Protocol;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
+import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;

@@ -6,7 +6,7 @@ import io.wgfabric.agent.internal.metrics.PeerStats;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -20,17 +20,17 @@ import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
@@ -313,7 +313,8 @@ class KeyRotationCrashTest {
                 for (int n = random.nextInt(NODES); n >= 0; n--) {
                     selected.add(nodes.get(random.nextInt(NODES)).id);
                 }
-                selected.forEach(id -> updateMember(netmap.member(id).orElseThrow(), Phase.REKEY_SPARE, null));
+                selected.forEach(
+                        id -> updateMember(netmap.member(id).orElseThrow(), KeyRotationPhase.REKEY_SPARE, null));
                 return;
             }
             Member member = netmap.members().get(random.nextInt(NODES));
@@ -327,17 +328,17 @@ class KeyRotationCrashTest {
         private void advance(Member member) {
             KeyRotation rotation = member.rotation();
             if (rotation != null && allConverged(rotation.phaseRevision())) {
-                if (rotation.phase() == Phase.MOVE_OUT) {
-                    updateMember(member, Phase.REKEY_MAIN, null);
-                } else if (rotation.phase() == Phase.MOVE_BACK) {
+                if (rotation.phase() == KeyRotationPhase.MOVE_OUT) {
+                    updateMember(member, KeyRotationPhase.REKEY_MAIN, null);
+                } else if (rotation.phase() == KeyRotationPhase.MOVE_BACK) {
                     updateMember(member, null, null);
                 }
             }
         }
 
-        private void abort(Member member, Phase phase) {
+        private void abort(Member member, KeyRotationPhase phase) {
             switch (phase) {
-                case MOVE_OUT, REKEY_MAIN -> updateMember(member, Phase.MOVE_BACK, null);
+                case MOVE_OUT, REKEY_MAIN -> updateMember(member, KeyRotationPhase.MOVE_BACK, null);
                 case WAITING, REKEY_SPARE, READY -> updateMember(member, null, null);
                 case MOVE_BACK -> advance(member);
             }
@@ -346,7 +347,7 @@ class KeyRotationCrashTest {
 
         private void publish(SimulatedAgent node) {
             Member member = netmap.member(node.id).orElseThrow();
-            Phase phase = KeySelector.phase(member);
+            KeyRotationPhase phase = KeySelector.phase(member);
             if (phase == null || phase != KeySelector.phase(node.self())) {
                 return;
             }
@@ -354,21 +355,25 @@ class KeyRotationCrashTest {
                 PrivateKey next = node.stored.next(slot);
                 if (next != null && phase == KeySelector.rekeyPhase(slot)) {
                     NodePublicKeys keys = member.keys().withKey(slot, next.publicKey(), generation);
-                    updateMember(member, slot == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
+                    updateMember(
+                            member,
+                            slot == InterfaceSlot.SPARE ? KeyRotationPhase.READY : KeyRotationPhase.MOVE_BACK,
+                            keys);
                     advanceReadyNodes();
                 }
             }
         }
 
         private void advanceReadyNodes() {
-            if (netmap.members().stream().noneMatch(other -> KeySelector.phase(other) == Phase.REKEY_SPARE)) {
+            if (netmap.members().stream()
+                    .noneMatch(other -> KeySelector.phase(other) == KeyRotationPhase.REKEY_SPARE)) {
                 netmap.members().stream()
-                        .filter(other -> KeySelector.phase(other) == Phase.READY)
-                        .forEach(other -> updateMember(other, Phase.MOVE_OUT, null));
+                        .filter(other -> KeySelector.phase(other) == KeyRotationPhase.READY)
+                        .forEach(other -> updateMember(other, KeyRotationPhase.MOVE_OUT, null));
             }
         }
 
-        private void updateMember(Member member, @Nullable Phase phase, @Nullable NodePublicKeys keys) {
+        private void updateMember(Member member, @Nullable KeyRotationPhase phase, @Nullable NodePublicKeys keys) {
             long revision = netmap.revision().number() + 1;
             KeyRotation rotation = phase == null ? null : new KeyRotation(phase, NOW, new Revision(revision));
             int number = nodes.stream().map(node -> node.id).toList().indexOf(member.id()) + 1;

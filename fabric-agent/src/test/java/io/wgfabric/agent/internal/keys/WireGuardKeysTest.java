@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
@@ -27,7 +27,7 @@ class WireGuardKeysTest {
     private final WireGuardKeys keys = WireGuardKeys.generate();
     private final PrivateKey next = PrivateKey.generate(new SecureRandom());
 
-    private static Member self(NodePublicKeys published, @Nullable Phase phase) {
+    private static Member self(NodePublicKeys published, @Nullable KeyRotationPhase phase) {
         KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         return peerMember(1, published, List.of(), List.of(), rotation);
     }
@@ -41,16 +41,19 @@ class WireGuardKeysTest {
     }
 
     private WireGuardKeys advance(
-            WireGuardKeys from, NodePublicKeys published, @Nullable Phase phase, ObservedWireGuardState actual) {
+            WireGuardKeys from,
+            NodePublicKeys published,
+            @Nullable KeyRotationPhase phase,
+            ObservedWireGuardState actual) {
         return KeyRotator.keysForPhase(from, self(published, phase), actual, () -> next);
     }
 
     @Test
     void generatesNextKeyOnceInRekeyPhase() {
-        WireGuardKeys withNextKey = advance(keys, keys.publicKeys(), Phase.REKEY_SPARE, actual(null));
+        WireGuardKeys withNextKey = advance(keys, keys.publicKeys(), KeyRotationPhase.REKEY_SPARE, actual(null));
         assertEquals(next, withNextKey.next(InterfaceSlot.SPARE));
         assertNull(withNextKey.next(InterfaceSlot.MAIN));
-        assertSame(withNextKey, advance(withNextKey, keys.publicKeys(), Phase.REKEY_SPARE, actual(null)));
+        assertSame(withNextKey, advance(withNextKey, keys.publicKeys(), KeyRotationPhase.REKEY_SPARE, actual(null)));
         assertSame(keys, advance(keys, keys.publicKeys(), null, actual(null)));
     }
 
@@ -58,7 +61,7 @@ class WireGuardKeysTest {
     void promotesPublishedKey() {
         WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);
         NodePublicKeys published = new NodePublicKeys(keys.publicKeys().main(), next.publicKey());
-        WireGuardKeys promoted = advance(withNextKey, published, Phase.READY, actual(next));
+        WireGuardKeys promoted = advance(withNextKey, published, KeyRotationPhase.READY, actual(next));
         assertEquals(next, promoted.current(InterfaceSlot.SPARE));
         assertNull(promoted.next(InterfaceSlot.SPARE));
     }
@@ -77,6 +80,7 @@ class WireGuardKeysTest {
         assertNull(advance(withNextKey, keys.publicKeys(), null, actual(null)).next(InterfaceSlot.SPARE));
         NodePublicKeys published = new NodePublicKeys(keys.publicKeys().main(), next.publicKey());
         assertSame(
-                withNextKey, advance(withNextKey, published, Phase.READY, actual(keys.current(InterfaceSlot.SPARE))));
+                withNextKey,
+                advance(withNextKey, published, KeyRotationPhase.READY, actual(keys.current(InterfaceSlot.SPARE))));
     }
 }

@@ -10,6 +10,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
@@ -60,7 +61,7 @@ class NodeMetricsTest {
                         TunnelStatus.direct(NodeId.of(2), 90L),
                         TunnelStatus.direct(NodeId.of(3), null),
                         TunnelStatus.viaHub(NodeId.of(4), NodeId.of(1)),
-                        TunnelStatus.relayed(NodeId.of(5), NodeId.of(1), TunnelStatus.Transport.TLS)),
+                        TunnelStatus.relayed(NodeId.of(5), NodeId.of(1), RelayTransport.TLS)),
                 6);
 
         assertEquals(

@@ -16,15 +16,16 @@ import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.TrafficStats;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -145,7 +146,7 @@ class PeerStatsTest {
         assertEquals(
                 List.of(
                         TunnelStatus.direct(NodeId.of(2), 9L),
-                        TunnelStatus.relayed(relay, relay, TunnelStatus.Transport.TLS),
+                        TunnelStatus.relayed(relay, relay, RelayTransport.TLS),
                         TunnelStatus.unreachable(NodeId.of(4))),
                 stats.reports());
         assertEquals(2, stats.idlePeers());

@@ -10,7 +10,7 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;

@@ -21,19 +21,20 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints.ReflexiveCandidate;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints.ReflexiveCandidate;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.peering.EndpointCandidates;
 import io.wgfabric.protocol.internal.peering.FixedTunnel;
 import io.wgfabric.protocol.internal.relay.StunMessage;
@@ -84,7 +85,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     }
 
     private static Member member(
-            long id, NodeRole role, String addresses, @Nullable String reflexive, KeyRotation.@Nullable Phase phase) {
+            long id, NodeRole role, String addresses, @Nullable String reflexive, @Nullable KeyRotationPhase phase) {
         return new Member(
                 NodeId.of(id),
                 new NodeName("n" + id),
@@ -195,7 +196,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     @Test
     void onlyActivePairTakesPartInKeyRotation() throws Exception {
         Member self = peer(3, "127.0.0.3");
-        Member rotating = member(4, NodeRole.PEER, "127.0.0.4", null, KeyRotation.Phase.MOVE_OUT);
+        Member rotating = member(4, NodeRole.PEER, "127.0.0.4", null, KeyRotationPhase.MOVE_OUT);
 
         assertNull(pathBetween(self, rotating).spare());
 
@@ -214,7 +215,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
 
     @Test
     void keyRotationIgnoresSessionsOfPreviousRotation() throws Exception {
-        Member self = member(3, NodeRole.PEER, "127.0.0.3", null, KeyRotation.Phase.REKEY_SPARE);
+        Member self = member(3, NodeRole.PEER, "127.0.0.3", null, KeyRotationPhase.REKEY_SPARE);
         Member other = peer(4, "127.0.0.4");
         var session = new ObservedPeerState(Set.of(), Endpoint.parse("192.0.2.4:51821"), 0, now, 1_000, 1_000);
         spare = interfaceWith(
@@ -264,7 +265,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
         Member plain = peer(4, "192.0.2.4").withEndpoints(NodeEndpoints.fixedAt(addresses("192.0.2.4"), 4500));
         Endpoint endpoint = Endpoint.parse("192.0.2.4:4500");
         session(plain, 1_000);
-        Member rotating = member(3, NodeRole.PEER, "192.0.2.3", null, KeyRotation.Phase.MOVE_OUT);
+        Member rotating = member(3, NodeRole.PEER, "192.0.2.3", null, KeyRotationPhase.MOVE_OUT);
         assertEquals(new PeerPath(endpoint, null, false, 0, 0), pathBetween(rotating, plain));
         assertEquals(
                 new PeerPath(endpoint, null, false, FixedTunnel.KEEPALIVE_SECONDS, 0),

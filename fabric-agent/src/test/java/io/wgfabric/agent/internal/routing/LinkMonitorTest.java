@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
+import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import java.io.IOException;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
+import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.routing.PolicyRoutingRules.RoutingState;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.IpRoute;

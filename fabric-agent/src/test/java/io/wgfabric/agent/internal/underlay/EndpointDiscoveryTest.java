@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.NodeEndpoints.ReflexiveCandidate;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints.ReflexiveCandidate;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,11 @@
 package io.wgfabric.api.internal.net;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.mesh.TunnelInfo;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +24,7 @@ public record TunnelStatus(
         NodeId peer,
         @Nullable Long handshakeSeconds,
         @Nullable NodeId via,
-        @Nullable Transport transport,
+        @Nullable RelayTransport transport,
         int mtu) {
     private static final String UNREACHABLE = "-";
     private static final String VIA = "via";
@@ -35,12 +38,6 @@ public record TunnelStatus(
     private static final String FORMAT_ERROR =
             "invalid tunnel report: expected 'PEER_ID SECONDS' (time since the last handshake),"
                     + " 'PEER_ID -' (unreachable), 'PEER_ID udp|tls RELAY_ID' or 'PEER_ID via HUB_ID'";
-
-    /** The protocol between a node and a relay. */
-    public enum Transport implements TextEnum {
-        UDP,
-        TLS
-    }
 
     public TunnelStatus {
         Objects.requireNonNull(peer);
@@ -66,7 +63,7 @@ public record TunnelStatus(
     }
 
     /** Returns the report for a relayed tunnel. A manager can be reached through its own relay. */
-    public static TunnelStatus relayed(NodeId other, NodeId relay, Transport transport) {
+    public static TunnelStatus relayed(NodeId other, NodeId relay, RelayTransport transport) {
         return new TunnelStatus(other, null, relay, transport, 0);
     }
 
@@ -119,8 +116,8 @@ public record TunnelStatus(
         }
         return switch (fields[1]) {
             case VIA -> viaHub(other, new NodeId(fields[2]));
-            case "udp" -> relayed(other, new NodeId(fields[2]), Transport.UDP);
-            case "tls" -> relayed(other, new NodeId(fields[2]), Transport.TLS);
+            case "udp" -> relayed(other, new NodeId(fields[2]), RelayTransport.UDP);
+            case "tls" -> relayed(other, new NodeId(fields[2]), RelayTransport.TLS);
             default -> throw new IllegalArgumentException(FORMAT_ERROR);
         };
     }
@@ -143,5 +140,18 @@ public record TunnelStatus(
             return peer + " " + (transport == null ? VIA : transport.text()) + " " + via;
         }
         return peer + " " + (handshakeSeconds == null ? UNREACHABLE : handshakeSeconds);
+    }
+
+    /** Returns this report with the names of the nodes, or empty if the peer has none. */
+    public Optional<TunnelInfo> toInfo(Function<NodeId, Optional<NodeName>> names) {
+        return names.apply(peer)
+                .map(name -> new TunnelInfo(
+                        peer,
+                        name,
+                        path().text(),
+                        Optional.ofNullable(via).flatMap(names).orElse(null),
+                        handshakeSeconds,
+                        transport == null ? null : transport.text(),
+                        mtu == 0 ? null : mtu));
     }
 }

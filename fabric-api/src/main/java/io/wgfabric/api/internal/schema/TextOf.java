@@ -11,7 +11,7 @@ import java.lang.annotation.Target;
  * Java type is a string so that a client can read a value that a newer manager has added.
  */
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.TYPE_USE)
+@Target(ElementType.RECORD_COMPONENT)
 public @interface TextOf {
     Class<? extends TextEnum> value();
 }

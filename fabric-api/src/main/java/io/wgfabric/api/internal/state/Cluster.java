@@ -1,9 +1,11 @@
 package io.wgfabric.api.internal.state;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.policy.AccessPolicy;
 import java.time.Instant;
 import java.util.List;
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param gateways the gateway settings; null if no gateway was ever configured
  * @param provider the OpenID Connect provider; null if user sign-in is disabled
  */
+@RecordBuilder
 public record Cluster(
         ClusterId id,
         long epoch,
@@ -38,7 +41,8 @@ public record Cluster(
         List<PolicyVersion> policyVersions,
         DnsSettings dns,
         @Nullable GatewaySettings gateways,
-        @Nullable IdentityProvider provider) {
+        @Nullable IdentityProvider provider)
+        implements ClusterBuilder.With {
 
     /** Creates a cluster with default settings. */
     public Cluster(
@@ -58,187 +62,11 @@ public record Cluster(
                 null);
     }
 
-    public Cluster withMeshSettings(MeshSettings meshSettings) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withPresharedKeys(PresharedKeyState keys) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                keys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
     /** Returns the active access policy, or empty if all traffic between nodes is allowed. */
     public Optional<AccessPolicy> accessPolicy() {
         List<PolicyVersion> versions = policyVersions();
         return versions.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(versions.get(versions.size() - 1).policy());
-    }
-
-    public Cluster withPolicies(List<PolicyVersion> versions) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                versions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withDns(DnsSettings dns) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withGateways(@Nullable GatewaySettings gateways) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withProvider(@Nullable IdentityProvider provider) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withCreated(Instant time) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                time,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withFeatureLevel(int level) {
-        return new Cluster(
-                id,
-                epoch,
-                level,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withPools(List<Prefix> pools) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withCaCertificate(Bytes newCertificate) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                newCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
-    }
-
-    public Cluster withEpoch(long epoch) {
-        return new Cluster(
-                id,
-                epoch,
-                featureLevel,
-                pools,
-                caCertificate,
-                created,
-                meshSettings,
-                presharedKeys,
-                policyVersions,
-                dns,
-                gateways,
-                provider);
     }
 }

@@ -2,9 +2,8 @@ package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.DomainFormat;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;

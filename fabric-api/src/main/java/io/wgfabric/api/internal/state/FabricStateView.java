@@ -1,18 +1,18 @@
 package io.wgfabric.api.internal.state;
 
-import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressStatus;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.nodes.TagGrant;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;

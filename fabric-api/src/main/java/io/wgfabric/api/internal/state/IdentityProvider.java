@@ -1,15 +1,13 @@
 package io.wgfabric.api.internal.state;
 
-import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.UserSyntax;
-import io.wgfabric.api.security.OperatorRole;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -124,29 +122,6 @@ public record IdentityProvider(
         /** Returns how long before a node's expiry its owner is warned. */
         public Duration warningPeriod() {
             return Collections.min(List.of(expiry.dividedBy(4), MAX_WARNING_PERIOD));
-        }
-    }
-
-    /** How a confidential client authenticates (OpenID Connect Core 1.0 section 9). */
-    public enum ClientAuthMethod implements TextEnum {
-        /** HTTP Basic authentication. */
-        CLIENT_SECRET_BASIC,
-        /** Parameters in the request body. */
-        CLIENT_SECRET_POST;
-
-        /** Returns the registered name, such as {@code client_secret_basic}. */
-        @Override
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-
-        /** Parses a registered name. Throws {@link IllegalArgumentException} for any other text. */
-        public static ClientAuthMethod parse(String text) {
-            return Stream.of(values())
-                    .filter(method -> method.text().equals(text))
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalArgumentException(
-                            "clientAuthMethod must be client_secret_basic or client_secret_post"));
         }
     }
 

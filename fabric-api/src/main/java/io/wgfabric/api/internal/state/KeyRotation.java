@@ -1,7 +1,6 @@
 package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.TextEnum;
 import java.time.Instant;
 
 /**
@@ -13,31 +12,15 @@ import java.time.Instant;
  * @param phaseRevision the revision at which the current phase started; nodes that have converged on it have completed the
  *     phase
  */
-public record KeyRotation(Phase phase, Instant started, Revision phaseRevision) {
-
-    /** The phases of a key rotation, in the order in which a node passes through them. */
-    public enum Phase implements TextEnum {
-        /** Another rotation is in progress. All waiting rotations start as one batch. */
-        WAITING,
-        /** The node generates and publishes a new key for its idle spare interface. */
-        REKEY_SPARE,
-        /** The key is published, and the node waits for the rest of its batch. */
-        READY,
-        /** Each of the node's pairs completes a handshake on the spare interface, then both ends switch to it. */
-        MOVE_OUT,
-        /** All pairs have switched. The node generates and publishes a new key for its idle main interface. */
-        REKEY_MAIN,
-        /** The main interface takes the new key, and each pair completes a handshake on it and switches back. */
-        MOVE_BACK
-    }
+public record KeyRotation(KeyRotationPhase phase, Instant started, Revision phaseRevision) {
 
     /** Returns whether the rotating node should send traffic over its second (spare) WireGuard interface. */
     public boolean isOnSpare() {
-        return phase == Phase.MOVE_OUT || phase == Phase.REKEY_MAIN;
+        return phase == KeyRotationPhase.MOVE_OUT || phase == KeyRotationPhase.REKEY_MAIN;
     }
 
     /** Returns whether this key rotation currently uses a second WireGuard interface. Peers then need one too. */
     public boolean usesSpare() {
-        return isOnSpare() || phase == Phase.MOVE_BACK;
+        return isOnSpare() || phase == KeyRotationPhase.MOVE_BACK;
     }
 }

@@ -1,22 +1,21 @@
 package io.wgfabric.api.internal.state;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.node.NodeSummary;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Provenance;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nameOrigin who chose the name
  */
+@RecordBuilder
 public record Node(
         NodeId id,
         NodeName name,
@@ -38,7 +38,8 @@ public record Node(
         Status status,
         KeyState keyState,
         Connectivity connectivity,
-        NameOrigin nameOrigin) {
+        NameOrigin nameOrigin)
+        implements NodeBuilder.With {
 
     /** Identifies who chose a node's name. */
     public enum NameOrigin implements TextEnum {
@@ -60,6 +61,7 @@ public record Node(
      * @param owner the user to whom the node belongs, with a copy of the name and groups; null for none
      * @param provenance who added a device without a token; null for other nodes
      */
+    @RecordBuilder
     public record Enrollment(
             NodeRole role,
             List<Address> addresses,
@@ -69,7 +71,8 @@ public record Node(
             @Nullable Duration grace,
             @Nullable Duration ttl,
             @Nullable NodeOwner owner,
-            @Nullable Provenance provenance) {}
+            @Nullable Provenance provenance)
+            implements NodeEnrollmentBuilder.With {}
 
     /**
      * The lifecycle state of a node and the details of its last transition.
@@ -252,100 +255,40 @@ public record Node(
 
     /** Returns a copy with the given lifecycle state. The state expires at {@code until}, or never if that is null. */
     public Node withState(NodeState state, Instant since, Message reason, @Nullable Instant until, Actor by) {
-        return new Node(
-                id,
-                name,
-                tags,
-                enrollment,
-                new Status(state, since, reason, until, by),
-                keyState,
-                connectivity,
-                nameOrigin);
+        return withStatus(new Status(state, since, reason, until, by));
     }
 
     /** Returns a copy that is removed at the given time, or never if that is null. */
     public Node withExpiry(@Nullable Instant expires) {
-        Duration ttl = expires == null ? null : Duration.between(joined(), expires);
-        var renewed = new Enrollment(
-                role(),
-                addresses(),
-                token(),
-                joined(),
-                ephemeral(),
-                enrollment.grace,
-                ttl,
-                enrollment.owner,
-                enrollment.provenance);
-        return new Node(id, name, tags, renewed, status, keyState, connectivity, nameOrigin);
+        return withEnrollment(enrollment.withTtl(expires == null ? null : Duration.between(joined(), expires)));
     }
 
     public Node withOwner(@Nullable NodeOwner owner) {
-        return withOrigin(owner, enrollment.provenance);
+        return withEnrollment(enrollment.withOwner(owner));
     }
 
     public Node withOrigin(@Nullable NodeOwner owner, @Nullable Provenance provenance) {
-        var owned = new Enrollment(
-                role(),
-                addresses(),
-                token(),
-                joined(),
-                ephemeral(),
-                enrollment.grace,
-                enrollment.ttl,
-                owner,
-                provenance);
-        return new Node(id, name, tags, owned, status, keyState, connectivity, nameOrigin);
-    }
-
-    public Node withName(NodeName newName) {
-        return new Node(id, newName, tags, enrollment, status, keyState, connectivity, nameOrigin);
-    }
-
-    public Node withNameOrigin(NameOrigin origin) {
-        return new Node(id, name, tags, enrollment, status, keyState, connectivity, origin);
-    }
-
-    public Node withTags(SortedSet<String> newTags) {
-        return new Node(id, name, newTags, enrollment, status, keyState, connectivity, nameOrigin);
+        return withEnrollment(enrollment.withOwner(owner).withProvenance(provenance));
     }
 
     public Node withRotation(@Nullable KeyRotation rotation) {
-        return new Node(
-                id,
-                name,
-                tags,
-                enrollment,
-                status,
-                new KeyState(keys(), keyState.since, rotation),
-                connectivity,
-                nameOrigin);
+        return withKeyState(new KeyState(keys(), keyState.since, rotation));
     }
 
     public Node withKeys(NodePublicKeys keys, @Nullable Instant since) {
-        return new Node(
-                id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity, nameOrigin);
+        return withKeyState(new KeyState(keys, since, rotation()));
     }
 
     public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
-        Connectivity updated = new Connectivity(endpoints, services, connectivity.routing, connectivity.ipv6Disabled);
-        return new Node(id, name, tags, enrollment, status, keyState, updated, nameOrigin);
+        return withConnectivity(new Connectivity(endpoints, services, routing(), connectivity.ipv6Disabled));
     }
 
     public Node withIpv6Disabled(boolean disabled) {
-        Connectivity updated = new Connectivity(endpoints(), services(), connectivity.routing, disabled);
-        return new Node(id, name, tags, enrollment, status, keyState, updated, nameOrigin);
+        return withConnectivity(new Connectivity(endpoints(), services(), routing(), disabled));
     }
 
     public Node withRouting(NodeRoutingConfig routing) {
-        return new Node(
-                id,
-                name,
-                tags,
-                enrollment,
-                status,
-                keyState,
-                new Connectivity(endpoints(), services(), routing, connectivity.ipv6Disabled),
-                nameOrigin);
+        return withConnectivity(new Connectivity(endpoints(), services(), routing, connectivity.ipv6Disabled));
     }
 
     /**
@@ -356,18 +299,7 @@ public record Node(
         Instant until = status.until == null ? null : now.plus(Duration.between(status.since, status.until));
         Status newStatus =
                 status.since.isAfter(now) ? new Status(state(), now, status.reason, until, status.by) : status;
-        Enrollment newEnrollment = joined().isAfter(now)
-                ? new Enrollment(
-                        role(),
-                        addresses(),
-                        token(),
-                        now,
-                        ephemeral(),
-                        enrollment.grace,
-                        enrollment.ttl,
-                        enrollment.owner,
-                        enrollment.provenance)
-                : enrollment;
+        Enrollment newEnrollment = joined().isAfter(now) ? enrollment.withJoined(now) : enrollment;
         Instant keysSince = keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since;
         KeyRotation rotation = rotation();
         if (rotation != null && rotation.started().isAfter(now)) {
@@ -375,24 +307,5 @@ public record Node(
         }
         KeyState newKeys = new KeyState(keys(), keysSince, rotation);
         return new Node(id, name, tags, newEnrollment, newStatus, newKeys, connectivity, nameOrigin);
-    }
-
-    /** Returns the part of this node that the Java API shows. */
-    public NodeSummary toSummary() {
-        return new NodeSummary(
-                id,
-                name,
-                !isSelfNamed(),
-                role(),
-                state(),
-                addresses(),
-                keys().main(),
-                tags,
-                token(),
-                joined(),
-                ephemeral(),
-                routing().advertised(),
-                routing().approved(),
-                owner());
     }
 }

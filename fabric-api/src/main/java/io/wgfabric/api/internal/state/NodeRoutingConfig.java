@@ -1,7 +1,9 @@
 package io.wgfabric.api.internal.state;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
 import java.util.List;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param tunnel the options of an imported device; null for the defaults
  * @param services the services whose names currently resolve to the node, sorted
  */
+@RecordBuilder
 public record NodeRoutingConfig(
         @Nullable Boolean hub,
         List<Prefix> advertised,
@@ -30,7 +33,8 @@ public record NodeRoutingConfig(
         @Nullable NodeId gateway,
         boolean bypassed,
         @Nullable DeviceTunnelOptions tunnel,
-        @Nullable List<NodeName> services) {
+        @Nullable List<NodeName> services)
+        implements NodeRoutingConfigBuilder.With {
     /** The default routing configuration. It has no routes and no explicit hub setting. */
     public static final NodeRoutingConfig NONE =
             new NodeRoutingConfig(null, List.of(), List.of(), List.of(), null, false, null, null);
@@ -60,48 +64,19 @@ public record NodeRoutingConfig(
         List<Prefix> standbyRoutes = approved.stream()
                 .filter(candidate -> candidate.equals(route) ? !active : !activeBefore.contains(candidate))
                 .toList();
-        return new NodeRoutingConfig(hub, advertised, approved, standbyRoutes, gateway, bypassed, tunnel, services);
-    }
-
-    public NodeRoutingConfig withGateway(@Nullable NodeId node) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, node, bypassed, tunnel, services);
-    }
-
-    public NodeRoutingConfig withTunnel(@Nullable DeviceTunnelOptions options) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, options, services);
-    }
-
-    public NodeRoutingConfig withBypassed(boolean newBypassed) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, newBypassed, tunnel, services);
-    }
-
-    public NodeRoutingConfig withHub(boolean newHub) {
-        return new NodeRoutingConfig(newHub, advertised, approved, standby, gateway, bypassed, tunnel, services);
+        return withStandby(standbyRoutes);
     }
 
     /** Returns a copy with the given advertised routes. Routes that are no longer advertised lose their approval. */
+    @Override
     public NodeRoutingConfig withAdvertised(List<Prefix> routes) {
-        return new NodeRoutingConfig(
-                hub,
-                routes,
-                approved.stream().filter(routes::contains).toList(),
-                standby,
-                gateway,
-                bypassed,
-                tunnel,
-                services);
-    }
-
-    public NodeRoutingConfig withApproved(List<Prefix> routes) {
-        return new NodeRoutingConfig(hub, advertised, routes, standby, gateway, bypassed, tunnel, services);
+        return with().advertised(routes)
+                .approved(approved.stream().filter(routes::contains).toList())
+                .build();
     }
 
     @Override
     public List<NodeName> services() {
         return services == null ? List.of() : services;
-    }
-
-    public NodeRoutingConfig withServices(List<NodeName> names) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, tunnel, names);
     }
 }

@@ -1,9 +1,11 @@
 package io.wgfabric.api.internal.state;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Provenance;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.api.security.Provenance;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param expires null if the credential does not expire
  * @param provenance null until the state machine stores the credential
  */
+@RecordBuilder
 public record Operator(
         OperatorId id,
         String name,
@@ -27,7 +30,8 @@ public record Operator(
         @Nullable SortedSet<String> tags,
         @Nullable String owner,
         @Nullable Instant expires,
-        @Nullable Provenance provenance) {
+        @Nullable Provenance provenance)
+        implements OperatorBuilder.With {
 
     public Operator {
         Objects.requireNonNull(id);
@@ -48,17 +52,5 @@ public record Operator(
 
     public boolean isValidAt(Instant now) {
         return expires == null || now.isBefore(expires);
-    }
-
-    public Operator withProvenance(Provenance origin) {
-        return new Operator(id, name, role, secretHash, tags, owner, expires, origin);
-    }
-
-    public Operator withOwner(@Nullable String user) {
-        return new Operator(id, name, role, secretHash, tags, user, expires, provenance);
-    }
-
-    public Operator withExpiry(@Nullable Instant time) {
-        return new Operator(id, name, role, secretHash, tags, owner, time, provenance);
     }
 }

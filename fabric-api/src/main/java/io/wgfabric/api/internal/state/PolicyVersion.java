@@ -1,7 +1,7 @@
 package io.wgfabric.api.internal.state;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Actor;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.wgfabric.api.internal.state;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.security.Actor;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

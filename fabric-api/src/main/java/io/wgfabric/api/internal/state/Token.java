@@ -1,13 +1,14 @@
 package io.wgfabric.api.internal.state;
 
-import io.wgfabric.api.TokenInfo;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.tokens.TokenInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  * @param owner the ID of the user who owns the nodes that join; null for none
  */
+@RecordBuilder
 public record Token(
         TokenId id,
         NodeRole role,
@@ -49,7 +51,8 @@ public record Token(
         @Nullable NodeName name,
         @Nullable String owner,
         Origin origin,
-        Provenance provenance) {
+        Provenance provenance)
+        implements TokenBuilder.With {
 
     /** How a token came to be. A person or workload that proves its identity gets a single-use token, and joins with that. */
     public enum Origin implements TextEnum {
@@ -83,69 +86,10 @@ public record Token(
     }
 
     public Token withUse(SortedSet<NodeId> newNodes, Instant time) {
-        return new Token(
-                id,
-                role,
-                created,
-                notBefore,
-                expires,
-                uses,
-                used + 1,
-                tags,
-                address,
-                ephemeral,
-                revoked,
-                newNodes,
-                needsApproval,
-                grace,
-                name,
-                owner,
-                origin,
-                provenance.withLastUsed(time));
-    }
-
-    public Token withNodes(SortedSet<NodeId> newNodes) {
-        return new Token(
-                id,
-                role,
-                created,
-                notBefore,
-                expires,
-                uses,
-                used,
-                tags,
-                address,
-                ephemeral,
-                revoked,
-                newNodes,
-                needsApproval,
-                grace,
-                name,
-                owner,
-                origin,
-                provenance);
-    }
-
-    public Token withRevoked(Instant revokedAt) {
-        return new Token(
-                id,
-                role,
-                created,
-                notBefore,
-                expires,
-                uses,
-                used,
-                tags,
-                address,
-                ephemeral,
-                revokedAt,
-                nodes,
-                needsApproval,
-                grace,
-                name,
-                owner,
-                origin,
-                provenance);
+        return with().used(used + 1)
+                .nodes(newNodes)
+                .provenance(provenance.withLastUsed(time))
+                .build();
     }
 
     /**
@@ -157,25 +101,11 @@ public record Token(
             return revoked != null && revoked.isAfter(now) ? withRevoked(now) : this;
         }
         Instant validFrom = notBefore.isAfter(created) ? notBefore : now.truncatedTo(ChronoUnit.SECONDS);
-        return new Token(
-                id,
-                role,
-                now,
-                validFrom,
-                validFrom.plus(Duration.between(notBefore, expires)),
-                uses,
-                used,
-                tags,
-                address,
-                ephemeral,
-                revoked == null ? null : now,
-                nodes,
-                needsApproval,
-                grace,
-                name,
-                owner,
-                origin,
-                provenance);
+        return with().created(now)
+                .notBefore(validFrom)
+                .expires(validFrom.plus(Duration.between(notBefore, expires)))
+                .revoked(revoked == null ? null : now)
+                .build();
     }
 
     public TokenInfo toInfo(Instant now) {
@@ -202,24 +132,6 @@ public record Token(
 
     /** Returns a copy that refers to a user by a new ID. */
     public Token withUserReplaced(String oldId, String newId) {
-        return new Token(
-                id,
-                role,
-                created,
-                notBefore,
-                expires,
-                uses,
-                used,
-                tags,
-                address,
-                ephemeral,
-                revoked,
-                nodes,
-                needsApproval,
-                grace,
-                name,
-                oldId.equals(owner) ? newId : owner,
-                origin,
-                provenance.withUserReplaced(oldId, newId));
+        return withOwner(oldId.equals(owner) ? newId : owner).withProvenance(provenance.withUserReplaced(oldId, newId));
     }
 }

@@ -1,10 +1,11 @@
 package io.wgfabric.api.internal.state;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.nodes.NodeOwner;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param formerIds the IDs of the accounts that the user had before a link, newest first. They cannot sign in, because
  *     the person could otherwise escape a suspension or removal
  */
+@RecordBuilder
 public record User(
         String id,
         String issuer,
@@ -38,7 +40,8 @@ public record User(
         @Nullable ProviderAccount account,
         @Nullable String suspension,
         @Nullable Instant removed,
-        List<String> formerIds) {
+        List<String> formerIds)
+        implements UserBuilder.With {
     private static final int MAX_FORMER_IDS = 16;
 
     public User {
@@ -116,7 +119,7 @@ public record User(
     }
 
     public User withApprovedName(String newName) {
-        return new User(id, issuer, subject, newName, true, groups, created, account, suspension, removed, formerIds);
+        return withName(newName).withNameApproved(true);
     }
 
     /** @param inherited the former IDs of the user who has had the new identity so far */
@@ -128,35 +131,10 @@ public record User(
                 .distinct()
                 .limit(MAX_FORMER_IDS)
                 .toList();
-        return new User(
-                newId,
-                newIssuer,
-                newSubject,
-                name,
-                nameApproved,
-                groups,
-                created,
-                account,
-                suspension,
-                removed,
-                former);
-    }
-
-    public User withGroups(SortedSet<String> newGroups) {
-        return new User(
-                id, issuer, subject, name, nameApproved, newGroups, created, account, suspension, removed, formerIds);
-    }
-
-    public User withAccount(@Nullable ProviderAccount newAccount) {
-        return new User(
-                id, issuer, subject, name, nameApproved, groups, created, newAccount, suspension, removed, formerIds);
-    }
-
-    public User withSuspension(@Nullable String reason) {
-        return new User(id, issuer, subject, name, nameApproved, groups, created, account, reason, removed, formerIds);
-    }
-
-    public User withRemoved(@Nullable Instant time) {
-        return new User(id, issuer, subject, name, nameApproved, groups, created, account, suspension, time, formerIds);
+        return with().id(newId)
+                .issuer(newIssuer)
+                .subject(newSubject)
+                .formerIds(former)
+                .build();
     }
 }

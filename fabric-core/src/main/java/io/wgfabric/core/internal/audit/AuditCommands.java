@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.audit;
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.PermissionChecker;
@@ -12,15 +12,10 @@ import java.util.Objects;
 
 /** The commands for the audit log. */
 public final class AuditCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
-                    "record-rejection/1",
-                    RecordRejection.class,
-                    c -> system(c.subject()),
-                    PermissionChecker::recordRejection));
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(define(
+            "record-rejection/1", RecordRejection.class, c -> system(c.subject()), PermissionChecker::recordRejection));
 
-private AuditCommands() {}
-
+    private AuditCommands() {}
 
     /**
      * Adds an audit entry for rejected API requests. It covers requests that never reached the Raft log.
@@ -29,7 +24,7 @@ private AuditCommands() {}
      * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
      *     the log
      */
-    public record RecordRejection(String subject, CommandRejection.Reason reason, int count) implements Command {
+    public record RecordRejection(String subject, ProblemType reason, int count) implements Command {
         public RecordRejection {
             Objects.requireNonNull(subject);
             Objects.requireNonNull(reason);

@@ -1,10 +1,11 @@
 package io.wgfabric.core.internal.audit;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.audit.AuditEntryInfo.Change;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.state.AuditEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -151,7 +152,7 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
         }
     }
 
-    private static void addChange(List<String> fields, AuditEntry.Change change) {
+    private static void addChange(List<String> fields, Change change) {
         fields.addAll(List.of(change.subject(), optional(change.name())));
         for (Map<String, List<String>> side : List.of(change.removed(), change.added())) {
             fields.add(Integer.toString(side.size()));

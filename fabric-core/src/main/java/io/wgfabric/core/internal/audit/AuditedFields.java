@@ -2,20 +2,20 @@ package io.wgfabric.core.internal.audit;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.JoinRule;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.SettingFields;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.internal.state.FabricState;
@@ -50,7 +50,7 @@ public final class AuditedFields {
             return;
         }
         switch (subject) {
-            case "mesh" -> addMesh(cluster.meshSettings());
+            case "mesh" -> SettingFields.all(cluster.meshSettings()).forEach(this::add);
             case "policy" -> cluster.accessPolicy().ifPresent(this::addPolicy);
             case "dns" -> addDns(cluster.dns());
             case "identity-provider" -> Optional.ofNullable(cluster.provider()).ifPresent(this::addProvider);
@@ -172,21 +172,13 @@ public final class AuditedFields {
         add("account", account == null || account.hasAccess() || user.removed() != null ? null : account.state());
     }
 
-    private void addMesh(MeshSettings mesh) {
-        add("topology", mesh.topology());
-        add("rotateEvery", mesh.rotateEvery());
-        add("relayMbps", mesh.relayMbpsOrDefault());
-        add("mtu", mesh.mtuOrDefault());
-        add("flowLogs", mesh.hasFlowLogs());
-    }
-
     private void addPolicy(AccessPolicy policy) {
         add("groups", policy.groups());
         for (AccessRule rule : policy.rules()) {
             add(
                     "rules",
                     (rule.name() == null ? "" : rule.name() + ": ") + rule.from() + " > " + rule.to()
-                            + (rule.ports() == null ? "" : " " + rule.ports()));
+                            + rule.ports().map(ports -> " " + ports).orElse(""));
         }
     }
 

@@ -1,17 +1,17 @@
 package io.wgfabric.core.internal.audit;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.ChangeEvent;
-import io.wgfabric.api.EventBatch;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.audit.AuditEntryInfo.Change;
+import io.wgfabric.api.audit.ChangeEvent;
+import io.wgfabric.api.audit.EventBatch;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.api.internal.state.AuditLogCursor;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
-import io.wgfabric.core.internal.state.FabricState;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -22,13 +22,21 @@ public final class ChangeFeed {
 
     private ChangeFeed() {}
 
+    /** Returns the position after the last entry of the audit log. */
+    public static AuditLogCursor end(FabricStateView view) {
+        return new AuditLogCursor(view.stateVersion().epoch(), chainOf(view).count());
+    }
+
+    private static AuditLogHashChain chainOf(FabricStateView view) {
+        return ((ReplicatedStateView) view).state().audit();
+    }
+
     /** Returns the change events after a position in the audit log, or empty if there are none yet. */
-    public static Optional<EventBatch> after(FabricState state, AuditLogCursor cursor) {
-        FabricStateView view = new ReplicatedStateView(state);
-        AuditLogHashChain chain = state.audit();
+    public static Optional<EventBatch> after(FabricStateView view, AuditLogCursor cursor) {
+        AuditLogHashChain chain = chainOf(view);
         long epoch = view.stateVersion().epoch();
         long dropped = chain.count() - chain.entries().size();
-        EventBatch missed = new EventBatch(List.of(), new AuditLogCursor(epoch, chain.count()), true);
+        EventBatch missed = new EventBatch(List.of(), new AuditLogCursor(epoch, chain.count()).toString(), true);
         if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
             return Optional.of(missed);
         }
@@ -47,7 +55,7 @@ public final class ChangeFeed {
                                 events(entry, view), entry.changes().stream().flatMap(ChangeFeed::events))
                         .distinct())
                 .toList();
-        return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last), false));
+        return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last).toString(), false));
     }
 
     private static Stream<ChangeEvent> events(AuditEntry entry, FabricStateView view) {
@@ -64,7 +72,7 @@ public final class ChangeFeed {
     }
 
     /** Covers the side effects of a command, such as the removal of a user's nodes. Every node and token has a role. */
-    private static Stream<ChangeEvent> events(AuditEntry.Change change) {
+    private static Stream<ChangeEvent> events(Change change) {
         boolean created = change.added().containsKey("role");
         if (NodeId.isValid(change.subject())) {
             NodeId node = new NodeId(change.subject());

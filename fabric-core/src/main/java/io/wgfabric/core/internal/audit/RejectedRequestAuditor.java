@@ -1,10 +1,10 @@
 package io.wgfabric.core.internal.audit;
 
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.command.StateReplica;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
@@ -47,9 +47,9 @@ public final class RejectedRequestAuditor {
      */
     public static final int MAX_AUDITED_PER_TOKEN = 256;
 
-    private record CounterKey(String subject, Reason reason, String source) {}
+    private record CounterKey(String subject, ProblemType reason, String source) {}
 
-    private static final CounterKey OVERFLOW = new CounterKey("others", Reason.NOT_ALLOWED, "");
+    private static final CounterKey OVERFLOW = new CounterKey("others", ProblemType.NOT_ALLOWED, "");
 
     private final LongSupplier nanoTime;
     private final Map<CounterKey, Integer> counts = new LinkedHashMap<>();
@@ -74,7 +74,7 @@ public final class RejectedRequestAuditor {
     }
 
     /** Counts a rejected request. The subject names the operation and must be a fixed keyword, never client input. */
-    public synchronized void record(String subject, Reason reason, String remoteAddress) {
+    public synchronized void record(String subject, ProblemType reason, String remoteAddress) {
         increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.audit;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.audit.AuditEntryInfo.Change;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.FabricState;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,7 @@ public final class StateDiff {
 
     private final FabricState before;
     private final FabricState after;
-    private final List<AuditEntry.Change> changes = new ArrayList<>();
+    private final List<Change> changes = new ArrayList<>();
     private int remainingBytes = ClusterLimits.MAX_AUDIT_CHANGE_BYTES;
     private int omittedValues;
 
@@ -48,7 +48,7 @@ public final class StateDiff {
                 .forEachOrdered(this::compare);
     }
 
-    public List<AuditEntry.Change> changes() {
+    public List<Change> changes() {
         return changes;
     }
 
@@ -102,7 +102,7 @@ public final class StateDiff {
         if (!added.isEmpty() || !removed.isEmpty()) {
             String name = name(subject);
             remainingBytes -= size(subject) + (name == null ? 0 : size(name));
-            changes.add(new AuditEntry.Change(subject, name, removed, added));
+            changes.add(new Change(subject, name, removed, added));
         }
     }
 

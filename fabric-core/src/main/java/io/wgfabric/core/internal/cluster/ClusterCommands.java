@@ -19,24 +19,24 @@ import java.util.SortedMap;
 
 /** The commands for the cluster as a whole. */
 public final class ClusterCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "bootstrap-cluster/1",
                     BootstrapCluster.class,
                     c -> system(c.cluster()),
                     ClusterLifecycleHandler::bootstrap),
-define(
+            define(
                     "set-time/1",
                     SetTime.class,
                     c -> admins("time"),
                     (tx, envelope, c) -> ClusterLifecycleHandler.setTime(tx, envelope)),
-define(
+            define(
                     "download-backup/1",
                     DownloadBackup.class,
                     c -> anyRole("backup"),
                     (tx, c) -> CommandHandlerResult.accepted("backup")));
 
-private ClusterCommands() {}
+    private ClusterCommands() {}
 
     /**
      * Creates the cluster. This is the first command in every log.
@@ -66,13 +66,11 @@ private ClusterCommands() {}
         }
     }
 
-
     /**
      * Corrects the cluster-wide clock that is used for expiry. It is set to match the managers' clocks and may move
      * backward. Anything that a wrong clock dated in the future is moved to the present and keeps its duration.
      */
     public record SetTime() implements Command {}
-
 
     /** Adds an audit entry for a backup that the actor downloads. */
     public record DownloadBackup() implements Command {}

@@ -3,9 +3,10 @@ package io.wgfabric.core.internal.cluster;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
@@ -17,16 +18,15 @@ import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.identity.UserHandler;
 import io.wgfabric.core.internal.ipam.AddressAllocationHandler;
+import io.wgfabric.core.internal.ipam.AddressAllocator;
 import io.wgfabric.core.internal.ipam.AddressAllocator.AddressHold;
 import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
-import io.wgfabric.core.internal.ipam.AddressAllocator;
 import io.wgfabric.core.internal.keys.KeyRotationHandler;
 import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
 import io.wgfabric.core.internal.mesh.PresharedKeyHandler;
@@ -55,11 +55,11 @@ public final class ClusterLifecycleHandler {
     static CommandHandlerResult bootstrap(StateTransaction tx, BootstrapCluster command) {
         if (tx.cluster != null) {
             return rejected(
-                    command.cluster(), Reason.ALREADY_BOOTSTRAPPED, MessageCode.CLUSTER_EXISTS, tx.cluster.id());
+                    command.cluster(), ProblemType.ALREADY_BOOTSTRAPPED, MessageCode.CLUSTER_EXISTS, tx.cluster.id());
         }
         Message error = AddressAllocationHandler.validatePools(command.pools());
         if (error != null) {
-            return rejected(command.cluster(), Reason.INVALID, error);
+            return rejected(command.cluster(), ProblemType.INVALID, error);
         }
         List<Prefix> pools = List.copyOf(command.pools());
         tx.cluster = new Cluster(
@@ -78,7 +78,7 @@ public final class ClusterLifecycleHandler {
         if (command.epoch() <= cluster.epoch() || command.epoch() > cluster.epoch() + ClusterLimits.MAX_EPOCH_STEP) {
             return rejected(
                     command.survivor(),
-                    Reason.INVALID,
+                    ProblemType.INVALID,
                     MessageCode.RECOVERY_EPOCH_INVALID,
                     cluster.epoch(),
                     command.epoch(),
@@ -90,7 +90,10 @@ public final class ClusterLifecycleHandler {
         Node survivor = tx.nodes().get(command.survivor());
         if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
             return rejected(
-                    survivor.id(), Reason.NODE_WRONG_STATE, MessageCode.RECOVERY_NEEDS_ACTIVE_MANAGER, survivor.name());
+                    survivor.id(),
+                    ProblemType.NODE_WRONG_STATE,
+                    MessageCode.RECOVERY_NEEDS_ACTIVE_MANAGER,
+                    survivor.name());
         }
         List<String> removedManagers = new ArrayList<>();
         for (Node node : tx.nodes().values()) {
@@ -115,7 +118,7 @@ public final class ClusterLifecycleHandler {
     /** Resets the state machine's clock, which a faulty system clock has moved into the future. Scans the whole state. */
     static CommandHandlerResult setTime(StateTransaction tx, CommandEnvelope envelope) {
         if (envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
-            return rejected("time", Reason.INVALID, MessageCode.TIME_UNKNOWN);
+            return rejected("time", ProblemType.INVALID, MessageCode.TIME_UNKNOWN);
         }
         Instant before = tx.time;
         Instant now = envelope.time();
@@ -159,7 +162,7 @@ public final class ClusterLifecycleHandler {
             Provenance provenance = Objects.requireNonNull(operator.provenance());
             Instant expires = operator.expires() == null ? null : clampExpiry(operator.expires(), provenance, now);
             tx.operators = tx.operators.plus(
-                    operator.id(), operator.withExpiry(expires).withProvenance(clamp(provenance, now)));
+                    operator.id(), operator.withExpires(expires).withProvenance(clamp(provenance, now)));
         }
     }
 

@@ -2,7 +2,6 @@ package io.wgfabric.core.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.wgfabric.api.ChangeEvent;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 
@@ -48,15 +47,4 @@ final class JsonTypeTags {
         @JsonSubTypes.Type(name = "rejected", value = CommandOutcome.Rejected.class),
     })
     interface OutcomeMixin {}
-
-    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
-    @JsonSubTypes({
-        @JsonSubTypes.Type(name = "token-created", value = ChangeEvent.TokenCreated.class),
-        @JsonSubTypes.Type(name = "token-used", value = ChangeEvent.TokenUsed.class),
-        @JsonSubTypes.Type(name = "token-revoked", value = ChangeEvent.TokenRevoked.class),
-        @JsonSubTypes.Type(name = "node-joined", value = ChangeEvent.NodeJoined.class),
-        @JsonSubTypes.Type(name = "node-changed", value = ChangeEvent.NodeChanged.class),
-        @JsonSubTypes.Type(name = "node-removed", value = ChangeEvent.NodeRemoved.class),
-    })
-    interface ChangeEventMixin {}
 }

@@ -1,9 +1,10 @@
 package io.wgfabric.core.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.wgfabric.api.ChangeEvent;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.state.SettingFields;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
@@ -17,8 +18,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.DatabindContext;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.annotation.JsonTypeIdResolver;
 import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.json.JsonMapper;
@@ -35,8 +40,8 @@ public final class StateCodec {
             .rebuild()
             .addMixIn(Command.class, CommandMixin.class)
             .addMixIn(Event.class, JsonTypeTags.EventMixin.class)
-            .addMixIn(ChangeEvent.class, JsonTypeTags.ChangeEventMixin.class)
             .addMixIn(CommandOutcome.class, JsonTypeTags.OutcomeMixin.class)
+            .addMixIn(MeshSettings.class, SettingsMixin.class)
             .build();
 
     private static final LongAdder DECODE_COUNT = new LongAdder();
@@ -115,6 +120,17 @@ public final class StateCodec {
     @JsonTypeInfo(use = JsonTypeInfo.Id.CUSTOM, property = "type")
     @JsonTypeIdResolver(CommandTypeResolver.class)
     interface CommandMixin {}
+
+    @JsonSerialize(using = SettingsSerializer.class)
+    interface SettingsMixin {}
+
+    /** Omits defaults, so that a new setting does not change the stored form of a cluster that does not use it. */
+    static final class SettingsSerializer extends ValueSerializer<MeshSettings> {
+        @Override
+        public void serialize(MeshSettings settings, JsonGenerator out, SerializationContext context) {
+            context.writeValue(out, SettingFields.explicit(settings));
+        }
+    }
 
     static final class CommandTypeResolver extends TypeIdResolverBase {
         private static final long serialVersionUID = 1L;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.command;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
 import java.util.List;
 
 /** The result of a command: accepted with events, or rejected with a reason. */

@@ -1,17 +1,17 @@
 package io.wgfabric.core.internal.command;
 
-import io.wgfabric.api.EventBatch;
+import io.wgfabric.api.audit.EventBatch;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.time.Instant;

@@ -1,12 +1,9 @@
 package io.wgfabric.core.internal.command;
 
-import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.EventBatch;
-import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.security.Actor;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -27,9 +24,6 @@ public interface StateReplica extends AutoCloseable {
 
     /** Returns an up-to-date copy of the state, which includes every command acknowledged before this call. */
     CompletionStage<FabricStateView> freshView();
-
-    /** See {@link io.wgfabric.core.AuditLog#changesAfter}. */
-    CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor);
 
     /**
      * Registers a listener for changes of the replicated state. It receives the latest view after each change. Rapid

@@ -1,18 +1,19 @@
 package io.wgfabric.core.internal.configs;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.protocol.internal.netmap.Netmap;
-import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
+import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Builds and signs the configurations of one state version. A netmap that nodes share is built and signed at most
@@ -22,11 +23,11 @@ import java.util.Map;
  * manager serves them. The netmaps that are cached for agents carry the version at which a manager first saw their
  * content, which differs between managers.
  */
-final class NodeConfigFactory {
+public final class NodeConfigFactory {
     private final FabricStateView view;
     private final NetmapSigner signer;
     private final NetmapFactory netmaps;
-    private final Map<Audience, Netmap> shared = new HashMap<>();
+    private final Map<Audience, String> sharedDigests = new HashMap<>();
     private final Map<Audience, String> signedShared = new HashMap<>();
 
     NodeConfigFactory(FabricStateView view, NetmapSigner signer) {
@@ -44,33 +45,40 @@ final class NodeConfigFactory {
         return signer.id();
     }
 
-    /** Returns a node's netmap, or throws {@link CommandRejectedException} if the node gets none. */
-    synchronized Netmap netmap(NodeId node) {
+    /**
+     * Identifies the content and the signing key of a node's configuration.
+     *
+     * @throws CommandRejectedException if the node gets none
+     */
+    public synchronized String digest(NodeId node) {
+        return compute(
+                node,
+                sharedDigests,
+                netmap -> NetmapWithDigest.of(netmap).digest().hex() + "." + signerId());
+    }
+
+    /** Returns a node's configuration as a compact JWS. */
+    public synchronized String sign(NodeId node) {
+        return compute(node, signedShared, signer::sign);
+    }
+
+    private String compute(NodeId node, Map<Audience, String> shared, Function<Netmap, String> function) {
         requireRecipient(node);
         Audience audience = netmaps.audienceOf(node).orElseThrow();
         return audience.receiver() == null
-                ? shared.computeIfAbsent(audience, netmaps::netmap)
-                : netmaps.netmap(audience);
-    }
-
-    /** Signs the netmap that {@link #netmap} returned for a node. */
-    synchronized NodeConfig sign(NodeId node, Netmap netmap) {
-        Audience audience = netmaps.audienceOf(node).orElseThrow();
-        String text = audience.receiver() == null
-                ? signedShared.computeIfAbsent(audience, key -> signer.sign(netmap))
-                : signer.sign(netmap);
-        return new DefaultNodeConfig(netmap, netmap.member(node).orElseThrow(), text);
+                ? shared.computeIfAbsent(audience, key -> function.apply(netmaps.netmap(key)))
+                : function.apply(netmaps.netmap(audience));
     }
 
     private void requireRecipient(NodeId id) {
         Node node = view.node(id)
                 .orElseThrow(() -> RequestExecutor.rejection(
-                        Reason.NODE_UNKNOWN,
+                        ProblemType.NODE_UNKNOWN,
                         view.removedNode(id)
                                 .map(removed -> "node " + removed.node().name() + " was removed from the cluster")
                                 .orElse("node " + id + " is not a member of this cluster")));
         if (node.isDevice()) {
-            throw noConfig(node, "it is a device, which connects only to its gateway; see 'fabric device --help'");
+            throw noConfig(node, "it is a device, which connects only to its gateway");
         }
         if (node.isPending()) {
             throw noConfig(node, "it is pending; approve it first");
@@ -82,6 +90,6 @@ final class NodeConfigFactory {
 
     private static CommandRejectedException noConfig(Node node, String cause) {
         return RequestExecutor.rejection(
-                Reason.NODE_WRONG_STATE, "node " + node.name() + " has no configuration: " + cause);
+                ProblemType.NODE_WRONG_STATE, "node " + node.name() + " has no configuration: " + cause);
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.crypto;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

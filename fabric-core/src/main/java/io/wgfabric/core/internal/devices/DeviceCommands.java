@@ -8,9 +8,9 @@ import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequir
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.nodes.NodeCommandHandler;
 import io.wgfabric.core.internal.state.CommandDefinition;
@@ -22,27 +22,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for devices and gateways. */
 public final class DeviceCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "set-gateways/1",
                     SetGateways.class,
                     c -> admins("gateways").allowingManagers(),
                     DeviceHandler::setGateways),
-define(
+            define(
                     "add-device/1",
                     AddDevice.class,
                     c -> new PermissionRequirement(c.device().id(), null, true, true),
                     DeviceHandler::add),
-define("renew-device/1", RenewDevice.class, c -> operators(c.device()), NodeCommandHandler::renewDevice),
-define(
+            define("renew-device/1", RenewDevice.class, c -> operators(c.device()), NodeCommandHandler::renewDevice),
+            define(
                     "import-server/1",
                     ImportServer.class,
                     c -> admins("gateways").allowingManagers(),
                     ServerImportHandler::importServer),
-define("move-devices/1", MoveDevices.class, c -> system(c.gateway()), DeviceHandler::move));
+            define("move-devices/1", MoveDevices.class, c -> system(c.gateway()), DeviceHandler::move));
 
-private DeviceCommands() {}
-
+    private DeviceCommands() {}
 
     /**
      * Sets the gateways, which are the nodes that agentless WireGuard clients connect to.
@@ -65,7 +64,6 @@ private DeviceCommands() {}
         }
     }
 
-
     /**
      * Adds a device, which is a node without an agent.
      *
@@ -80,7 +78,6 @@ private DeviceCommands() {}
         }
     }
 
-
     /**
      * Sets when a device (a WireGuard client without an agent) is removed. Its configuration stays valid.
      *
@@ -91,7 +88,6 @@ private DeviceCommands() {}
             Objects.requireNonNull(device);
         }
     }
-
 
     /**
      * Makes nodes the gateways that replace a WireGuard server, and adds its subnets and clients, all or nothing.
@@ -122,7 +118,6 @@ private DeviceCommands() {}
             devices = List.copyOf(devices);
         }
     }
-
 
     /** Assigns agentless WireGuard clients to a gateway node. It is the gateway of their latest handshake. */
     public record MoveDevices(NodeId gateway, List<NodeId> devices) implements Command {

@@ -3,26 +3,26 @@ package io.wgfabric.core.internal.devices;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
@@ -71,7 +71,7 @@ public final class DeviceHandler {
     static CommandHandlerResult setGateways(StateTransaction tx, SetGateways command) {
         Message error = validate(tx, command);
         if (error != null) {
-            return rejected(SUBJECT, Reason.INVALID, error);
+            return rejected(SUBJECT, ProblemType.INVALID, error);
         }
         CommandHandlerResult rejection =
                 storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealingGeneration());
@@ -182,10 +182,10 @@ public final class DeviceHandler {
             return null;
         }
         if (sealingGeneration != tx.sealing.generation()) {
-            return rejected(name, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+            return rejected(name, ProblemType.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
-            return rejected(name, Reason.INVALID, MessageCode.SEALED_KEY_LENGTH_INVALID, MAX_SEALED_BYTES);
+            return rejected(name, ProblemType.INVALID, MessageCode.SEALED_KEY_LENGTH_INVALID, MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
         return null;
@@ -202,7 +202,7 @@ public final class DeviceHandler {
         if (addresses.isEmpty()) {
             Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
             if (unused == null) {
-                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, MessageCode.GATEWAY_ADDRESSES_EXHAUSTED);
+                return rejected(SUBJECT, ProblemType.POOL_EXHAUSTED, MessageCode.GATEWAY_ADDRESSES_EXHAUSTED);
             }
             addresses = List.of(unused);
         }
@@ -212,8 +212,8 @@ public final class DeviceHandler {
                 // Linux accepts it on an interface. It is never allocated, so it needs no reservation.
                 continue;
             }
-            CommandHandlerResult result = AddressAllocationHandler.reserve(
-                    tx, new ReserveAddress(address, GatewaySettings.RESERVED_NAME));
+            CommandHandlerResult result =
+                    AddressAllocationHandler.reserve(tx, new ReserveAddress(address, GatewaySettings.RESERVED_NAME));
             if (result.isRejected()) {
                 return result;
             }
@@ -285,14 +285,13 @@ public final class DeviceHandler {
                 : SubnetRoutingHandler.approve(tx, new ApproveRoutes(id, device.routes(), device.sameSite()));
     }
 
-    private static @Nullable CommandHandlerResult validateToken(
-            StateTransaction tx, AddDevice command) {
+    private static @Nullable CommandHandlerResult validateToken(StateTransaction tx, AddDevice command) {
         TokenId token = command.token();
         DeviceSpec device = command.device();
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            return rejected(device.id(), Reason.NOT_ALLOWED, MessageCode.DEVICE_OPTIONS_NEED_OPERATOR);
+            return rejected(device.id(), ProblemType.NOT_ALLOWED, MessageCode.DEVICE_OPTIONS_NEED_OPERATOR);
         }
         return token == null ? null : TokenHandler.validate(tx, token, NodeRole.DEVICE);
     }
@@ -300,31 +299,34 @@ public final class DeviceHandler {
     private static @Nullable CommandHandlerResult validate(StateTransaction tx, DeviceSpec device) {
         GatewaySettings settings = gatewaySettings(tx);
         if (settings == null || initialGateway(tx) == null) {
-            return rejected(device.id(), Reason.INVALID, MessageCode.GATEWAY_MISSING);
+            return rejected(device.id(), ProblemType.INVALID, MessageCode.GATEWAY_MISSING);
         }
         if (settings.key().equals(device.key())) {
-            return rejected(device.id(), Reason.KEY_TAKEN, MessageCode.DEVICE_KEY_TAKEN);
+            return rejected(device.id(), ProblemType.KEY_TAKEN, MessageCode.DEVICE_KEY_TAKEN);
         }
         if (tx.ownerOf(device.name()) != null && tx.actor.kind() != Actor.Kind.TOKEN) {
-            return rejected(device.id(), Reason.NAME_TAKEN, MessageCode.DEVICE_NAME_TAKEN, device.name());
+            return rejected(device.id(), ProblemType.NAME_TAKEN, MessageCode.DEVICE_NAME_TAKEN, device.name());
         }
         if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
             return rejected(
-                    device.id(), Reason.LIMIT_REACHED, MessageCode.DEVICE_LIMIT_REACHED, ClusterLimits.MAX_DEVICES);
+                    device.id(),
+                    ProblemType.LIMIT_REACHED,
+                    MessageCode.DEVICE_LIMIT_REACHED,
+                    ClusterLimits.MAX_DEVICES);
         }
         Message error = validateTtl(device.ttl());
         error = error == null ? TokenHandler.validate(device.tags()) : error;
-        return error == null ? null : rejected(device.id(), Reason.INVALID, error);
+        return error == null ? null : rejected(device.id(), ProblemType.INVALID, error);
     }
 
     private static @Nullable CommandHandlerResult validateIpv4Only(StateTransaction tx, DeviceSpec device) {
         GatewaySettings settings = Objects.requireNonNull(gatewaySettings(tx));
         if (settings.host().contains(":") || settings.addresses().stream().noneMatch(Address::isV4)) {
-            return rejected(device.id(), Reason.INVALID, MessageCode.GATEWAYS_NEED_IPV4);
+            return rejected(device.id(), ProblemType.INVALID, MessageCode.GATEWAYS_NEED_IPV4);
         }
         return device.routes().stream().allMatch(Prefix::isV4)
                 ? null
-                : rejected(device.id(), Reason.INVALID, MessageCode.DEVICE_ROUTE_NEEDS_IPV6);
+                : rejected(device.id(), ProblemType.INVALID, MessageCode.DEVICE_ROUTE_NEEDS_IPV6);
     }
 
     public static @Nullable Message validateTtl(@Nullable Duration ttl) {
@@ -341,7 +343,8 @@ public final class DeviceHandler {
         for (Address address : device.addresses()) {
             Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
             if (error != null) {
-                return rejected(device.id(), Reason.ADDRESS_TAKEN, MessageCode.DEVICE_REJECTED, device.name(), error);
+                return rejected(
+                        device.id(), ProblemType.ADDRESS_TAKEN, MessageCode.DEVICE_REJECTED, device.name(), error);
             }
             tx.addresses = tx.addresses.lease(address, device.id());
         }
@@ -367,7 +370,7 @@ public final class DeviceHandler {
     static CommandHandlerResult move(StateTransaction tx, MoveDevices command) {
         Node gateway = tx.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
-            return rejected(command.gateway(), Reason.NODE_WRONG_STATE, MessageCode.GATEWAY_NOT_ACTIVE);
+            return rejected(command.gateway(), ProblemType.NODE_WRONG_STATE, MessageCode.GATEWAY_NOT_ACTIVE);
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);

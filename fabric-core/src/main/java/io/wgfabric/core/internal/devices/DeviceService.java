@@ -1,37 +1,37 @@
 package io.wgfabric.core.internal.devices;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.DeviceApi.DeviceImportPreview;
+import io.wgfabric.api.devices.DeviceApi.GatewayList;
+import io.wgfabric.api.devices.DeviceConfig;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.devices.ServerImport;
+import io.wgfabric.api.devices.ServerImport.ImportedPeer;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.AddDeviceRequest;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.AddDeviceRequest;
-import io.wgfabric.api.node.DeviceConfig;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportPreview;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceJoinRequest;
-import io.wgfabric.core.internal.devices.DeviceMessages.GatewayList;
-import io.wgfabric.core.internal.devices.DeviceMessages.ImportedPeer;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
@@ -123,8 +123,7 @@ public final class DeviceService {
             if (gatewaySettings(view) != null) {
                 return CompletableFuture.completedStage(view);
             }
-            SetGateways initial =
-                    setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null, null));
+            SetGateways initial = setGatewaysCommand(view, new GatewayChange(null, null, null, null, null));
             requireExitNodes(
                     exit,
                     initial.nodes().stream()
@@ -213,7 +212,7 @@ public final class DeviceService {
                 Objects.requireNonNull(cluster.gateways()),
                 unseal(view, DeviceHandler.pskSecretName(id)),
                 routes.allowedIps(),
-                routes.warnings().isEmpty() ? null : routes.warnings(),
+                routes.warnings(),
                 ipv4Only);
     }
 
@@ -234,14 +233,14 @@ public final class DeviceService {
      * Sets the gateway nodes for agentless WireGuard clients (devices). A retry with the same request ID makes no
      * second key.
      */
-    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, SetGatewaysRequest spec) {
+    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, GatewayChange spec) {
         return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
     }
 
     /**
      * Imports the peers of an existing WireGuard server as agentless clients. Skips peers that are already imported.
      */
-    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
+    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, ServerImport server) {
         return updateGateways(actor, request, server, view -> importCommand(view, request, server));
     }
 
@@ -249,8 +248,7 @@ public final class DeviceService {
      * Validates an import without changing anything. Assumes that the gateways advertise the routes, offer to be hubs,
      * and have moved their own tunnels off the server's port.
      */
-    public CompletionStage<DeviceImportPreview> previewImport(
-            Actor actor, RequestId request, DeviceImportRequest server) {
+    public CompletionStage<DeviceImportPreview> previewImport(Actor actor, RequestId request, ServerImport server) {
         return fabric.freshView()
                 .thenApply(view -> rejectInvalid(() -> {
                     ImportServer command = importCommand(view, request, server);
@@ -265,15 +263,13 @@ public final class DeviceService {
                                 gateway.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
                                 gateway.id().text(),
                                 "");
-                        commands.add(Map.entry(
-                                node, new AdvertiseRoutes(gateway.id(), List.copyOf(advertised))));
+                        commands.add(Map.entry(node, new AdvertiseRoutes(gateway.id(), List.copyOf(advertised))));
                         int port = command.settings().port();
                         NodeEndpoints own = gateway.endpoints();
                         if (own.usesPort(port)) {
                             int other = port > 2 ? port - 2 : port + 1;
                             var moved = new NodeEndpoints(own.addresses(), other, other + 1, null, own.fixed());
-                            commands.add(Map.entry(
-                                    node, new UpdateNode(gateway.id(), moved, gateway.services())));
+                            commands.add(Map.entry(node, new UpdateNode(gateway.id(), moved, gateway.services())));
                         }
                     }
                     commands.add(Map.entry(actor, command));
@@ -288,8 +284,7 @@ public final class DeviceService {
                 }));
     }
 
-    private ImportServer importCommand(
-            FabricStateView view, RequestId request, DeviceImportRequest server) {
+    private ImportServer importCommand(FabricStateView view, RequestId request, ServerImport server) {
         List<Node> nodes = selectGateways(view, server.gateways());
         requireExitNodes(server.requireExitNode(), nodes);
         GatewaySettings current = gatewaySettings(view);
@@ -381,7 +376,7 @@ public final class DeviceService {
                 .thenApply(accepted -> list(fabric.view()));
     }
 
-    private SetGateways setGatewaysCommand(FabricStateView view, SetGatewaysRequest spec) {
+    private SetGateways setGatewaysCommand(FabricStateView view, GatewayChange spec) {
         GatewaySettings current = gatewaySettings(view);
         List<Node> nodes = selectGateways(view, spec);
         Bytes generatedKey = Bytes.of(SecretCipher.generateKey());
@@ -395,7 +390,7 @@ public final class DeviceService {
                 Boolean.TRUE.equals(spec.force()));
     }
 
-    private List<Node> selectGateways(FabricStateView view, SetGatewaysRequest spec) {
+    private List<Node> selectGateways(FabricStateView view, GatewayChange spec) {
         List<String> names = spec.nodes();
         if (names != null) {
             return names.stream()
@@ -421,7 +416,7 @@ public final class DeviceService {
     }
 
     private static GatewaySettings mergeSettings(
-            FabricStateView view, SetGatewaysRequest spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
+            FabricStateView view, GatewayChange spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
         GatewaySettings current = gatewaySettings(view);
         String host = Optional.ofNullable(spec.host())
                 .or(() -> Optional.ofNullable(current).map(GatewaySettings::host))
@@ -504,6 +499,6 @@ public final class DeviceService {
     }
 
     private static CommandRejectedException invalid(String message) {
-        return new CommandRejectedException(new CommandRejection(CommandRejection.Reason.INVALID, message));
+        return new CommandRejectedException(new CommandRejection(ProblemType.INVALID, message));
     }
 }

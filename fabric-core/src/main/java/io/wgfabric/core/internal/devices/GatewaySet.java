@@ -1,11 +1,11 @@
 package io.wgfabric.core.internal.devices;
 
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -3,15 +3,15 @@ package io.wgfabric.core.internal.devices;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
@@ -45,7 +45,7 @@ final class ServerImportHandler {
         if (current != null
                 && !current.key().equals(command.settings().key())
                 && tx.nodes().values().stream().anyMatch(Node::isDevice)) {
-            return rejected(SUBJECT, Reason.INVALID, MessageCode.IMPORT_REPLACES_GATEWAY_KEY);
+            return rejected(SUBJECT, ProblemType.INVALID, MessageCode.IMPORT_REPLACES_GATEWAY_KEY);
         }
         var gateways = new SetGateways(
                 command.settings(), command.nodes(), command.sealingGeneration(), command.secret(), false);
@@ -74,8 +74,7 @@ final class ServerImportHandler {
                 command.devices().size());
     }
 
-    private static CommandHandlerResult approveRoutes(
-            StateTransaction tx, NodeId gateway, ImportServer command) {
+    private static CommandHandlerResult approveRoutes(StateTransaction tx, NodeId gateway, ImportServer command) {
         NodeRoutingConfig routing =
                 Objects.requireNonNull(tx.nodes().get(gateway)).routing();
         List<Prefix> added = command.routes().stream()
@@ -94,8 +93,7 @@ final class ServerImportHandler {
         return SubnetRoutingHandler.approve(tx, new ApproveRoutes(gateway, routes, sameSite));
     }
 
-    private static CommandHandlerResult addDevice(
-            StateTransaction tx, ImportServer command, DeviceSpec device) {
+    private static CommandHandlerResult addDevice(StateTransaction tx, ImportServer command, DeviceSpec device) {
         for (Address address : device.addresses()) {
             // The client has never stopped using its address.
             if (tx.addresses.isCoolingDown(address, tx.time)) {
@@ -113,8 +111,8 @@ final class ServerImportHandler {
                 device.ttl(),
                 device.presharedKey(),
                 null);
-        CommandHandlerResult result = DeviceHandler.admit(
-                tx, new AddDevice(null, renamed, command.sealingGeneration(), false), true);
+        CommandHandlerResult result =
+                DeviceHandler.admit(tx, new AddDevice(null, renamed, command.sealingGeneration(), false), true);
         if (!result.isRejected()) {
             Node node = Objects.requireNonNull(tx.nodes().get(device.id()));
             tx.updateNode(node.withRouting(

@@ -4,9 +4,9 @@ import static io.wgfabric.core.internal.state.CommandDefinition.define;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
 
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import java.util.List;
@@ -15,16 +15,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for DNS. */
 public final class DnsCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "change-dns/1",
                     ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
-define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream));
+            define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream));
 
-private DnsCommands() {}
-
+    private DnsCommands() {}
 
     /**
      * Changes the cluster's DNS domain and custom DNS records.
@@ -39,7 +38,6 @@ private DnsCommands() {}
             remove = List.copyOf(remove);
         }
     }
-
 
     /** Sets the upstream DNS servers of a private domain. An empty server list removes the domain. */
     public record SetDnsUpstream(DnsUpstream upstream) implements Command {

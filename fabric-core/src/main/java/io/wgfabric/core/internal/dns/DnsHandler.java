@@ -3,16 +3,16 @@ package io.wgfabric.core.internal.dns;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
@@ -37,14 +37,14 @@ public final class DnsHandler {
         List<DnsRecord> records = new ArrayList<>(cluster.dns().records());
         for (DnsName name : command.remove()) {
             if (!records.removeIf(record -> record.name().equals(name))) {
-                return rejected(SUBJECT, Reason.INVALID, MessageCode.DNS_RECORD_NOT_FOUND, name);
+                return rejected(SUBJECT, ProblemType.INVALID, MessageCode.DNS_RECORD_NOT_FOUND, name);
             }
         }
         for (DnsRecord record : command.add()) {
             CommandHandlerResult unavailable = record.name()
                     .asNodeName()
                     .map(name -> cluster.dns().services().containsKey(name)
-                            ? rejected(SUBJECT, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name)
+                            ? rejected(SUBJECT, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name)
                             : validateName(tx, SUBJECT, name))
                     .orElse(null);
             if (unavailable != null) {
@@ -52,7 +52,7 @@ public final class DnsHandler {
             }
             NodeName host = record.host().orElse(null);
             if (host != null && tx.ownerOf(host) == null && !record.refersToAddressIn(records)) {
-                return rejected(SUBJECT, Reason.NODE_UNKNOWN, MessageCode.DNS_TARGET_NOT_FOUND, host);
+                return rejected(SUBJECT, ProblemType.NODE_UNKNOWN, MessageCode.DNS_TARGET_NOT_FOUND, host);
             }
             if (!records.contains(record)) {
                 records.add(record);
@@ -65,7 +65,10 @@ public final class DnsHandler {
         }
         if (records.size() > ClusterLimits.MAX_DNS_RECORDS) {
             return rejected(
-                    SUBJECT, Reason.LIMIT_REACHED, MessageCode.DNS_RECORD_LIMIT_REACHED, ClusterLimits.MAX_DNS_RECORDS);
+                    SUBJECT,
+                    ProblemType.LIMIT_REACHED,
+                    MessageCode.DNS_RECORD_LIMIT_REACHED,
+                    ClusterLimits.MAX_DNS_RECORDS);
         }
         int length = records.stream()
                 .mapToInt(record ->
@@ -73,7 +76,10 @@ public final class DnsHandler {
                 .sum();
         if (length > ClusterLimits.MAX_DNS_CHARACTERS) {
             return rejected(
-                    SUBJECT, Reason.LIMIT_REACHED, MessageCode.DNS_RECORDS_TOO_LONG, ClusterLimits.MAX_DNS_CHARACTERS);
+                    SUBJECT,
+                    ProblemType.LIMIT_REACHED,
+                    MessageCode.DNS_RECORDS_TOO_LONG,
+                    ClusterLimits.MAX_DNS_CHARACTERS);
         }
         String domain = command.domain() == null ? cluster.dns().domain() : command.domain();
         DnsSettings dns;
@@ -81,7 +87,7 @@ public final class DnsHandler {
             dns = new DnsSettings(
                     domain, records, cluster.dns().upstreams(), cluster.dns().services());
         } catch (IllegalArgumentException e) {
-            return rejected(SUBJECT, Reason.INVALID, MessageCode.DNS_DOMAIN_INVALID);
+            return rejected(SUBJECT, ProblemType.INVALID, MessageCode.DNS_DOMAIN_INVALID);
         }
         CommandHandlerResult reserved = command.domain() == null ? null : validateDomain(domain);
         if (reserved != null) {
@@ -103,7 +109,7 @@ public final class DnsHandler {
         if (dns.upstreams().size() > ClusterLimits.MAX_DNS_UPSTREAMS) {
             return rejected(
                     SUBJECT,
-                    Reason.LIMIT_REACHED,
+                    ProblemType.LIMIT_REACHED,
                     MessageCode.DNS_UPSTREAM_LIMIT_REACHED,
                     ClusterLimits.MAX_DNS_UPSTREAMS);
         }
@@ -118,12 +124,12 @@ public final class DnsHandler {
         NodeId holder = tx.ownerOf(name);
         return reserved != null || holder == null
                 ? reserved
-                : rejected(subject, Reason.NAME_TAKEN, MessageCode.DNS_NAME_BELONGS_TO_NODE, name, holder);
+                : rejected(subject, ProblemType.NAME_TAKEN, MessageCode.DNS_NAME_BELONGS_TO_NODE, name, holder);
     }
 
     private static @Nullable CommandHandlerResult validateDomain(String domain) {
         return DnsSettings.reservedDomainError(domain)
-                .map(error -> rejected(SUBJECT, Reason.INVALID, error))
+                .map(error -> rejected(SUBJECT, ProblemType.INVALID, error))
                 .orElse(null);
     }
 

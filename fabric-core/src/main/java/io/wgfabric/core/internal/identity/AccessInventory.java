@@ -1,15 +1,15 @@
 package io.wgfabric.core.internal.identity;
 
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.common.Provenance;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.AccessItem.Action;
+import io.wgfabric.api.identity.AccessItem.Kind;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.AccessItem.Action;
-import io.wgfabric.api.security.AccessItem.Kind;
-import io.wgfabric.api.security.AccessItem;
-import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.state.FabricState;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,17 +3,17 @@ package io.wgfabric.core.internal.identity;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
@@ -41,14 +41,14 @@ public final class EnrollmentHandler {
         List<String> names =
                 command.rules().stream().map(JoinRule::name).distinct().toList();
         if (names.size() < command.rules().size() || names.size() > ClusterLimits.MAX_JOIN_RULES) {
-            return rejected(SUBJECT, Reason.INVALID, MessageCode.JOIN_RULES_INVALID, ClusterLimits.MAX_JOIN_RULES);
+            return rejected(SUBJECT, ProblemType.INVALID, MessageCode.JOIN_RULES_INVALID, ClusterLimits.MAX_JOIN_RULES);
         }
         List<StoredJoinRule> previous = tx.access.joinRules();
         List<StoredJoinRule> rules = new ArrayList<>();
         for (JoinRule rule : command.rules()) {
             Message error = TokenHandler.validate(rule.tags());
             if (error != null) {
-                return rejected(SUBJECT, Reason.INVALID, error);
+                return rejected(SUBJECT, ProblemType.INVALID, error);
             }
             rules.add(previous.stream()
                     .filter(stored -> stored.rule().equals(rule))
@@ -84,15 +84,18 @@ public final class EnrollmentHandler {
                 .findFirst()
                 .orElse(null);
         if (stored == null) {
-            return rejected(id, Reason.NOT_ALLOWED, MessageCode.JOIN_RULE_CHANGED, command.rule());
+            return rejected(id, ProblemType.NOT_ALLOWED, MessageCode.JOIN_RULE_CHANGED, command.rule());
         }
         if (!tx.time.isBefore(command.expires())
                 || tx.time.plus(ClusterLimits.MAX_TOKEN_TTL).isBefore(command.expires())) {
             return rejected(
-                    id, Reason.TOKEN_EXPIRED, MessageCode.JWT_LIFETIME_INVALID, ClusterLimits.MAX_TOKEN_TTL.toDays());
+                    id,
+                    ProblemType.TOKEN_EXPIRED,
+                    MessageCode.JWT_LIFETIME_INVALID,
+                    ClusterLimits.MAX_TOKEN_TTL.toDays());
         }
         if (tx.tokens.containsKey(id)) {
-            return rejected(id, Reason.TOKEN_USED_UP, MessageCode.JWT_REPLAYED);
+            return rejected(id, ProblemType.TOKEN_USED_UP, MessageCode.JWT_REPLAYED);
         }
         JoinRule rule = stored.rule();
         deleteExpiredTokens(tx);
@@ -101,12 +104,12 @@ public final class EnrollmentHandler {
                         && command.subject().equals(token.provenance().description()))
                 .count();
         if (unusedOfSubject >= ClusterLimits.MAX_UNUSED_JWTS_PER_SUBJECT) {
-            return rejected(id, Reason.LIMIT_REACHED, MessageCode.JWT_SUBJECT_LIMIT_REACHED, unusedOfSubject);
+            return rejected(id, ProblemType.LIMIT_REACHED, MessageCode.JWT_SUBJECT_LIMIT_REACHED, unusedOfSubject);
         }
         if (tokensOf(tx, creatorOf(rule)).count() >= ClusterLimits.MAX_JWTS_PER_RULE) {
             return rejected(
                     id,
-                    Reason.LIMIT_REACHED,
+                    ProblemType.LIMIT_REACHED,
                     MessageCode.JOIN_RULE_LIMIT_REACHED,
                     rule.name(),
                     ClusterLimits.MAX_JWTS_PER_RULE);
@@ -126,7 +129,8 @@ public final class EnrollmentHandler {
     }
 
     /** Returns a rejection if a node with the same subject is quarantined, because it could get a new JWT. */
-    public static @Nullable CommandHandlerResult validateWorkload(StateTransaction tx, TokenId id, Provenance workload) {
+    public static @Nullable CommandHandlerResult validateWorkload(
+            StateTransaction tx, TokenId id, Provenance workload) {
         boolean isQuarantined = tx.tokens.values().stream()
                 .filter(token -> token.origin() == Token.Origin.JOIN_RULE)
                 .filter(token -> Objects.equals(token.provenance().description(), workload.description()))
@@ -136,7 +140,7 @@ public final class EnrollmentHandler {
         return isQuarantined
                 ? rejected(
                         id,
-                        Reason.NOT_ALLOWED,
+                        ProblemType.NOT_ALLOWED,
                         MessageCode.WORKLOAD_HAS_QUARANTINED_NODE,
                         String.valueOf(workload.description()))
                 : null;
@@ -150,17 +154,17 @@ public final class EnrollmentHandler {
             return rejection;
         }
         if (command.role() == NodeRole.MGMT) {
-            return rejected(id, Reason.INVALID, MessageCode.OWNER_INVALID);
+            return rejected(id, ProblemType.INVALID, MessageCode.OWNER_INVALID);
         }
         if (tx.tokens.containsKey(id)) {
-            return rejected(id, Reason.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
+            return rejected(id, ProblemType.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
         }
         deleteExpiredTokens(tx);
         if (tokensOf(tx, user).filter(token -> token.isUsableAt(tx.time)).count()
                 >= ClusterLimits.MAX_OPEN_ENROLLMENTS) {
             return rejected(
                     id,
-                    Reason.LIMIT_REACHED,
+                    ProblemType.LIMIT_REACHED,
                     MessageCode.USER_ENROLLMENT_LIMIT_REACHED,
                     ClusterLimits.MAX_OPEN_ENROLLMENTS,
                     ClusterLimits.ENROLLMENT_TTL.toMinutes());

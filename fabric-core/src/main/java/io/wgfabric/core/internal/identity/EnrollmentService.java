@@ -1,14 +1,14 @@
 package io.wgfabric.core.internal.identity;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
@@ -16,7 +16,7 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.RequestExecutor;
-import io.wgfabric.core.internal.tokens.DefaultTokenIssuer;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -43,8 +43,8 @@ public final class EnrollmentService {
         Actor actor = new Actor(Actor.Kind.SYSTEM, "join-rules", remoteAddress);
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), new RequestId(jwtHash.hex()));
         var request = new RequestId("workload:" + UUID.randomUUID());
-        var command = new AdmitWorkload(
-                id, rule.rule().name(), rule.provenance().created(), subject, expires);
+        var command =
+                new AdmitWorkload(id, rule.rule().name(), rule.provenance().created(), subject, expires);
         return fabric.dryRun(actor, request, command)
                 .thenCompose(outcome -> outcome instanceof CommandOutcome.Accepted
                         ? fabric.submit(actor, request, command)
@@ -77,8 +77,8 @@ public final class EnrollmentService {
         FabricStateView view = fabric.view();
         Token token = view.token(id)
                 .filter(Token::isExchanged)
-                .orElseThrow(() ->
-                        RequestExecutor.rejection(Reason.TOKEN_EXPIRED, "this enrollment has expired; start again"));
-        return DefaultTokenIssuer.sign(keyring, view, token);
+                .orElseThrow(() -> RequestExecutor.rejection(
+                        ProblemType.TOKEN_EXPIRED, "this enrollment has expired; start again"));
+        return TokenIssuer.sign(keyring, view, token);
     }
 }

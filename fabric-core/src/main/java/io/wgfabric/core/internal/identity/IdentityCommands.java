@@ -9,12 +9,12 @@ import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequir
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
@@ -30,81 +30,56 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for users, credentials and sign-ins. */
 public final class IdentityCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "create-operator/1",
                     CreateOperator.class,
                     c -> admins(c.operator().id()).allowingManagers(),
                     OperatorCredentialHandler::create),
-define(
+            define(
                     "revoke-operator/1",
                     RevokeOperator.class,
                     c -> admins(c.operator()),
                     OperatorCredentialHandler::revoke),
-define(
+            define(
                     "record-credential-use/1",
                     RecordCredentialUse.class,
                     c -> system(c.operator()),
                     OperatorCredentialHandler::recordUse),
-define(
+            define(
                     "open-session/1",
                     OpenSession.class,
                     c -> anyRole("web-ui"),
                     (tx, c) -> CommandHandlerResult.accepted("web-ui")),
-define(
+            define(
                     "set-identity-provider/1",
                     SetIdentityProvider.class,
                     c -> admins("identity-provider"),
                     OperatorCredentialHandler::setProvider),
-define(
+            define(
                     "set-identity-provider-with-secret/1",
                     SetIdentityProviderWithSecret.class,
                     c -> admins("identity-provider"),
                     OperatorCredentialHandler::setProviderWithSecret),
-define(
-                    "set-join-rules/1",
-                    SetJoinRules.class,
-                    c -> admins("join-rules"),
-                    EnrollmentHandler::setJoinRules),
-define(
-                    "admit-workload/1",
-                    AdmitWorkload.class,
-                    c -> system(c.token()),
-                    EnrollmentHandler::admitWorkload),
-define(
-                    "enroll-node/1",
-                    EnrollNode.class,
-                    c -> system(c.token()),
-                    EnrollmentHandler::enrollNode),
-define("sign-in-user/1", SignInUser.class, c -> system(c.user()), UserHandler::signIn),
-define(
-                    "renew-sign-in/1",
-                    RenewSignIn.class,
-                    c -> system(c.node()),
-                    NodeOwnerHandler::renewSignIn),
-define(
-                    "expire-sign-in/1",
-                    ExpireSignIn.class,
-                    c -> system(c.node()),
-                    NodeOwnerHandler::expireSignIn),
-define("recheck-users/1", RecheckUsers.class, c -> system("users"), UserHandler::recheck),
-define("suspend-user/1", SuspendUser.class, c -> admins(c.user()), UserHandler::suspend),
-define("resume-user/1", ResumeUser.class, c -> admins(c.user()), UserHandler::resume),
-define("link-user/1", LinkUser.class, c -> admins(c.user()), UserHandler::link),
-define("remove-user/1", RemoveUser.class, c -> admins(c.user()), UserHandler::remove),
-define("restore-user/1", RestoreUser.class, c -> admins(c.user()), UserHandler::restore),
-define("rename-user/1", RenameUser.class, c -> admins(c.user()), UserHandler::rename),
-define("set-user-groups/1", SetUserGroups.class, c -> operators(c.user()), UserHandler::setGroups),
-// An operator could otherwise give a node of their own the access of any user.
+            define("set-join-rules/1", SetJoinRules.class, c -> admins("join-rules"), EnrollmentHandler::setJoinRules),
+            define("admit-workload/1", AdmitWorkload.class, c -> system(c.token()), EnrollmentHandler::admitWorkload),
+            define("enroll-node/1", EnrollNode.class, c -> system(c.token()), EnrollmentHandler::enrollNode),
+            define("sign-in-user/1", SignInUser.class, c -> system(c.user()), UserHandler::signIn),
+            define("renew-sign-in/1", RenewSignIn.class, c -> system(c.node()), NodeOwnerHandler::renewSignIn),
+            define("expire-sign-in/1", ExpireSignIn.class, c -> system(c.node()), NodeOwnerHandler::expireSignIn),
+            define("recheck-users/1", RecheckUsers.class, c -> system("users"), UserHandler::recheck),
+            define("suspend-user/1", SuspendUser.class, c -> admins(c.user()), UserHandler::suspend),
+            define("resume-user/1", ResumeUser.class, c -> admins(c.user()), UserHandler::resume),
+            define("link-user/1", LinkUser.class, c -> admins(c.user()), UserHandler::link),
+            define("remove-user/1", RemoveUser.class, c -> admins(c.user()), UserHandler::remove),
+            define("restore-user/1", RestoreUser.class, c -> admins(c.user()), UserHandler::restore),
+            define("rename-user/1", RenameUser.class, c -> admins(c.user()), UserHandler::rename),
+            define("set-user-groups/1", SetUserGroups.class, c -> operators(c.user()), UserHandler::setGroups),
+            // An operator could otherwise give a node of their own the access of any user.
             define("set-node-owner/1", SetNodeOwner.class, c -> admins(c.node()), NodeOwnerHandler::setOwner),
-define(
-                    "set-node-expiry/1",
-                    SetNodeExpiry.class,
-                    c -> operators(c.node()),
-                    NodeOwnerHandler::setExpiry));
+            define("set-node-expiry/1", SetNodeExpiry.class, c -> operators(c.node()), NodeOwnerHandler::setExpiry));
 
-private IdentityCommands() {}
-
+    private IdentityCommands() {}
 
     /**
      * Adds an operator credential with a unique ID and name. Managers store only a hash of its secret, which the caller
@@ -128,14 +103,12 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Deletes an operator, which invalidates its credential. Rejected for the last admin. */
     public record RevokeOperator(OperatorId operator) implements Command {
         public RevokeOperator {
             Objects.requireNonNull(operator);
         }
     }
-
 
     /** Records that an operator credential was used for a request that changed nothing. */
     public record RecordCredentialUse(OperatorId operator, Instant time) implements Command {
@@ -145,10 +118,8 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Adds an audit entry for a web UI session that the acting operator credential has opened. */
     public record OpenSession() implements Command {}
-
 
     /**
      * Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. A
@@ -156,15 +127,14 @@ private IdentityCommands() {}
      */
     public record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
 
-
     /**
      * Sets the identity provider together with a new client secret.
      *
      * @param secretId a random number, so that a concurrent rotation of the sealing key notices the replacement
      * @param sealingGeneration the generation of the sealing key that encrypts the secret
      */
-    public record SetIdentityProviderWithSecret(IdentityProvider provider, long secretId, Bytes secret, int sealingGeneration)
-            implements Command {
+    public record SetIdentityProviderWithSecret(
+            IdentityProvider provider, long secretId, Bytes secret, int sealingGeneration) implements Command {
         private static final String PREFIX = "oidc-client-";
 
         public SetIdentityProviderWithSecret {
@@ -183,14 +153,12 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Replaces the join rules. The nodes that a rule has admitted stay. */
     public record SetJoinRules(List<JoinRule> rules) implements Command {
         public SetJoinRules {
             rules = List.copyOf(rules);
         }
     }
-
 
     /**
      * Creates the single-use token of a workload whose JWT a manager has verified.
@@ -210,7 +178,6 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Creates a single-use token for a peer or device that the acting user will own. */
     public record EnrollNode(TokenId token, NodeRole role) implements Command {
         public EnrollNode {
@@ -218,7 +185,6 @@ private IdentityCommands() {}
             Objects.requireNonNull(role);
         }
     }
-
 
     /**
      * Records that the acting user has signed in: to the web UI, to the CLI or for a node.
@@ -235,7 +201,6 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Restarts the lifetime of a node that the acting user owns. */
     public record RenewSignIn(NodeId node) implements Command {
         public RenewSignIn {
@@ -243,14 +208,12 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Ends the access of a node whose owner's sign-in has expired. Rejected if it has been renewed. */
     public record ExpireSignIn(NodeId node) implements Command {
         public ExpireSignIn {
             Objects.requireNonNull(node);
         }
     }
-
 
     /**
      * The result of checking a user at the identity provider.
@@ -272,14 +235,12 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Records the results of checks. Those of replaced sign-ins are ignored. */
     public record RecheckUsers(List<UserCheck> checks) implements Command {
         public RecheckUsers {
             checks = List.copyOf(checks);
         }
     }
-
 
     /** Ends all access of a user, who is given by ID, until {@link ResumeUser}. Deletes nothing. */
     public record SuspendUser(String user, String reason) implements Command {
@@ -289,14 +250,12 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Ends the suspension of a user, who is given by ID. */
     public record ResumeUser(String user) implements Command {
         public ResumeUser {
             Objects.requireNonNull(user);
         }
     }
-
 
     /**
      * Moves a user, who is given by ID or approved name, to another account. If that account has signed in already, the
@@ -310,7 +269,6 @@ private IdentityCommands() {}
         }
     }
 
-
     /**
      * Ends all access that a user owns or has created, and keeps the user from signing in.
      *
@@ -323,14 +281,12 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Lets a removed user, given by ID, sign in and own nodes again. Nothing that the removal has ended comes back. */
     public record RestoreUser(String user) implements Command {
         public RestoreUser {
             Objects.requireNonNull(user);
         }
     }
-
 
     /** Changes and approves the name by which the access policy selects a user, who is given by ID. */
     public record RenameUser(String user, String name) implements Command {
@@ -340,7 +296,6 @@ private IdentityCommands() {}
         }
     }
 
-
     /** Replaces the groups of a local user, who is given by ID. */
     public record SetUserGroups(String user, SortedSet<String> groups) implements Command {
         public SetUserGroups {
@@ -348,7 +303,6 @@ private IdentityCommands() {}
             Objects.requireNonNull(groups);
         }
     }
-
 
     /**
      * Gives a peer or device another owner, and restarts its sign-in.
@@ -360,7 +314,6 @@ private IdentityCommands() {}
             Objects.requireNonNull(node);
         }
     }
-
 
     /**
      * Extends or ends the sign-in of a user's node.

@@ -1,12 +1,12 @@
 package io.wgfabric.core.internal.identity;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.SigningKeyType;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
@@ -50,7 +50,7 @@ public final class IdentityProviderStore {
     }
 
     /**
-     * Sets the provider, or fails with {@link io.wgfabric.api.CommandRejectedException}.
+     * Sets the provider, or fails with {@link io.wgfabric.api.internal.CommandRejectedException}.
      *
      * @param secret a confidential client's new secret, or null to keep the stored one
      */

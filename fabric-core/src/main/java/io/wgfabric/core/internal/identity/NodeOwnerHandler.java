@@ -3,16 +3,16 @@ package io.wgfabric.core.internal.identity;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.NodeState;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeExpiry;
@@ -102,7 +102,7 @@ public final class NodeOwnerHandler {
         }
         Message problem = user.accessProblem(tx.provider());
         if (problem != null) {
-            return rejected(subject, Reason.NOT_ALLOWED, problem);
+            return rejected(subject, ProblemType.NOT_ALLOWED, problem);
         }
         List<Node> nodes = nodesOf(tx, user);
         // The user could otherwise add the same machine again.
@@ -111,7 +111,7 @@ public final class NodeOwnerHandler {
         if (quarantined != null) {
             return rejected(
                     subject,
-                    Reason.NOT_ALLOWED,
+                    ProblemType.NOT_ALLOWED,
                     MessageCode.USER_HAS_QUARANTINED_NODE,
                     user.name(),
                     quarantined.name());
@@ -120,7 +120,7 @@ public final class NodeOwnerHandler {
                 .filter(settings -> !user.isLocal() && nodes.size() >= settings.maxPerUser())
                 .map(settings -> rejected(
                         subject,
-                        Reason.LIMIT_REACHED,
+                        ProblemType.LIMIT_REACHED,
                         MessageCode.USER_NODE_LIMIT_REACHED,
                         user.name(),
                         settings.maxPerUser()))
@@ -143,7 +143,7 @@ public final class NodeOwnerHandler {
         }
         Message problem = user.accessProblem(tx.provider());
         if (problem != null) {
-            return rejected(node.id(), Reason.NOT_ALLOWED, problem);
+            return rejected(node.id(), ProblemType.NOT_ALLOWED, problem);
         }
         Instant expires = expiryFromNow(tx, user);
         tx.updateNode(node.withOwner(user.toOwner(expires)));
@@ -159,7 +159,7 @@ public final class NodeOwnerHandler {
         Node node = Objects.requireNonNull(tx.nodes().get(command.node()));
         return node.isExpired()
                 ? accepted(node.id(), node.status().reason())
-                : rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
+                : rejected(node.id(), ProblemType.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
     }
 
     static CommandHandlerResult setExpiry(StateTransaction tx, SetNodeExpiry command) {
@@ -169,17 +169,17 @@ public final class NodeOwnerHandler {
         }
         NodeOwner owner = node.owner();
         if (owner == null || owner.expires() == null) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_HAS_NO_SIGN_IN, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.NODE_HAS_NO_SIGN_IN, node.name());
         }
         User user = Objects.requireNonNull(tx.access.users().get(owner.id()));
         Message problem = user.accessProblem(tx.provider());
         if (problem != null && !command.ttl().isZero()) {
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, problem);
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, problem);
         }
         Duration limit =
                 nodeSettings(tx).map(IdentityProvider.UserNodes::expiry).orElse(Duration.ZERO);
         if (command.ttl().isNegative() || command.ttl().compareTo(limit) > 0) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_EXPIRY_INVALID, limit.toSeconds());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.NODE_EXPIRY_INVALID, limit.toSeconds());
         }
         tx.updateNode(node.withOwner(user.toOwner(tx.time.plus(command.ttl()))));
         updateAccess(tx, node.id());
@@ -192,7 +192,7 @@ public final class NodeOwnerHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.OWNER_INVALID);
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.OWNER_INVALID);
         }
         Node unowned = node.withOwner(null);
         tx.updateNode(

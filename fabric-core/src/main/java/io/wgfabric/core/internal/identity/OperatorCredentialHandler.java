@@ -3,16 +3,16 @@ package io.wgfabric.core.internal.identity;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Provenance;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
@@ -37,28 +37,32 @@ public final class OperatorCredentialHandler {
         Operator operator = command.operator();
         if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
             return rejected(
-                    operator.id(), Reason.INVALID, MessageCode.OPERATOR_NAME_INVALID, ClusterLimits.MAX_TAG_LENGTH);
+                    operator.id(),
+                    ProblemType.INVALID,
+                    MessageCode.OPERATOR_NAME_INVALID,
+                    ClusterLimits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
-            return rejected(operator.id(), Reason.OPERATOR_EXISTS, MessageCode.OPERATOR_ID_TAKEN);
+            return rejected(operator.id(), ProblemType.OPERATOR_EXISTS, MessageCode.OPERATOR_ID_TAKEN);
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
-            return rejected(operator.id(), Reason.OPERATOR_EXISTS, MessageCode.OPERATOR_NAME_TAKEN, operator.name());
+            return rejected(
+                    operator.id(), ProblemType.OPERATOR_EXISTS, MessageCode.OPERATOR_NAME_TAKEN, operator.name());
         }
         if (tx.operators.size() >= ClusterLimits.MAX_OPERATORS) {
             return rejected(
                     operator.id(),
-                    Reason.LIMIT_REACHED,
+                    ProblemType.LIMIT_REACHED,
                     MessageCode.OPERATOR_LIMIT_REACHED,
                     ClusterLimits.MAX_OPERATORS);
         }
         Message error = validateLimits(command);
         if (error != null) {
-            return rejected(operator.id(), Reason.INVALID, error);
+            return rejected(operator.id(), ProblemType.INVALID, error);
         }
         Provenance provenance = UserHandler.provenanceOfActor(tx, command.description());
         if (provenance.users().size() >= ClusterLimits.MAX_CREDENTIAL_CHAIN) {
-            return rejected(operator.id(), Reason.LIMIT_REACHED, MessageCode.CREDENTIAL_CHAIN_TOO_LONG);
+            return rejected(operator.id(), ProblemType.LIMIT_REACHED, MessageCode.CREDENTIAL_CHAIN_TOO_LONG);
         }
         CommandHandlerResult owner = command.owner() == null ? null : UserHandler.resolveOwner(tx, command.owner());
         if (owner != null && owner.isRejected()) {
@@ -67,7 +71,7 @@ public final class OperatorCredentialHandler {
         tx.operators = tx.operators.plus(
                 operator.id(),
                 operator.withOwner(owner == null ? null : owner.subject())
-                        .withExpiry(command.ttl() == null ? null : tx.time.plus(command.ttl()))
+                        .withExpires(command.ttl() == null ? null : tx.time.plus(command.ttl()))
                         .withProvenance(provenance));
         tx.events.add(new Event.OperatorCreated(operator.id()));
         return accepted(operator.id());
@@ -113,17 +117,17 @@ public final class OperatorCredentialHandler {
             removeClientSecret(tx);
         } else if (!provider.isSameClient(tx.requireCluster().provider())
                 || SetIdentityProviderWithSecret.findSecret(tx.secrets).isEmpty()) {
-            return rejected("identity-provider", Reason.INVALID, MessageCode.CLIENT_SECRET_MISSING);
+            return rejected("identity-provider", ProblemType.INVALID, MessageCode.CLIENT_SECRET_MISSING);
         }
         return storeProvider(tx, provider);
     }
 
     static CommandHandlerResult setProviderWithSecret(StateTransaction tx, SetIdentityProviderWithSecret command) {
         if (command.sealingGeneration() != tx.sealing.generation()) {
-            return rejected("identity-provider", Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+            return rejected("identity-provider", ProblemType.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!SealingKeyHandler.haveValidLengths(List.of(command.secret()))) {
-            return rejected("identity-provider", Reason.INVALID, MessageCode.CLIENT_SECRET_LENGTH_INVALID);
+            return rejected("identity-provider", ProblemType.INVALID, MessageCode.CLIENT_SECRET_LENGTH_INVALID);
         }
         removeClientSecret(tx);
         tx.secrets = tx.secrets.plus(SetIdentityProviderWithSecret.secretName(command.secretId()), command.secret());
@@ -145,13 +149,16 @@ public final class OperatorCredentialHandler {
         Operator operator = tx.operators.get(command.operator());
         if (operator == null) {
             return rejected(
-                    command.operator(), Reason.OPERATOR_UNKNOWN, MessageCode.OPERATOR_NOT_FOUND, command.operator());
+                    command.operator(),
+                    ProblemType.OPERATOR_UNKNOWN,
+                    MessageCode.OPERATOR_NOT_FOUND,
+                    command.operator());
         }
         long admins = tx.operators.values().stream()
                 .filter(tx.access::isPermanentAdmin)
                 .count();
         if (tx.access.isPermanentAdmin(operator) && admins == 1) {
-            return rejected(operator.id(), Reason.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
+            return rejected(operator.id(), ProblemType.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
         }
         delete(tx, operator.id());
         return accepted(operator.id());

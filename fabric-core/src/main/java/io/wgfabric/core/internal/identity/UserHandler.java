@@ -3,26 +3,26 @@ package io.wgfabric.core.internal.identity;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.AccessItem;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
 import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
@@ -61,15 +61,17 @@ public final class UserHandler {
     static CommandHandlerResult store(StateTransaction tx, User user) {
         if (!UserSyntax.isValidName(user.name())) {
             return rejected(
-                    user.id(), Reason.INVALID, MessageCode.USER_NAME_INVALID, ClusterLimits.MAX_USER_NAME_LENGTH);
+                    user.id(), ProblemType.INVALID, MessageCode.USER_NAME_INVALID, ClusterLimits.MAX_USER_NAME_LENGTH);
         }
         if (!areValidGroups(user.groups())) {
-            return rejected(user.id(), Reason.INVALID, MessageCode.USER_GROUPS_INVALID, ClusterLimits.MAX_USER_GROUPS);
+            return rejected(
+                    user.id(), ProblemType.INVALID, MessageCode.USER_GROUPS_INVALID, ClusterLimits.MAX_USER_GROUPS);
         }
         if (!tx.access.users().containsKey(user.id())
                 && tx.access.users().size() >= ClusterLimits.MAX_USERS
                 && !evictRemovedUser(tx)) {
-            return rejected(user.id(), Reason.LIMIT_REACHED, MessageCode.USER_LIMIT_REACHED, ClusterLimits.MAX_USERS);
+            return rejected(
+                    user.id(), ProblemType.LIMIT_REACHED, MessageCode.USER_LIMIT_REACHED, ClusterLimits.MAX_USERS);
         }
         update(tx, user);
         return accepted(user.id());
@@ -113,7 +115,7 @@ public final class UserHandler {
         }
         return user.removed() == null
                 ? accepted(user.id())
-                : rejected(user.id(), Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name());
+                : rejected(user.id(), ProblemType.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name());
     }
 
     /** Describes the current actor as a creator. */
@@ -149,19 +151,20 @@ public final class UserHandler {
     }
 
     /** Rejects a provider's user, and replaces the groups of a local one unless they are null. */
-    public static CommandHandlerResult updateLocalUser(StateTransaction tx, String id, @Nullable SortedSet<String> groups) {
+    public static CommandHandlerResult updateLocalUser(
+            StateTransaction tx, String id, @Nullable SortedSet<String> groups) {
         return withUser(
                 tx,
                 id,
                 user -> user.isLocal()
                         ? store(tx, groups == null ? user : user.withGroups(groups))
-                        : rejected(id, Reason.INVALID, MessageCode.USER_NOT_LOCAL, user.name()));
+                        : rejected(id, ProblemType.INVALID, MessageCode.USER_NOT_LOCAL, user.name()));
     }
 
     static CommandHandlerResult rename(StateTransaction tx, RenameUser command) {
         return withUser(tx, command.user(), user -> {
             if (!tx.access.userNames().getOrDefault(command.name(), user.id()).equals(user.id())) {
-                return rejected(user.id(), Reason.NAME_TAKEN, MessageCode.USER_NAME_TAKEN, command.name());
+                return rejected(user.id(), ProblemType.NAME_TAKEN, MessageCode.USER_NAME_TAKEN, command.name());
             }
             return store(tx, user.withApprovedName(command.name()));
         });
@@ -170,7 +173,7 @@ public final class UserHandler {
     static CommandHandlerResult suspend(StateTransaction tx, SuspendUser command) {
         Message error = TokenHandler.validateGrant(null, command.reason());
         if (error != null) {
-            return rejected(command.user(), Reason.INVALID, error);
+            return rejected(command.user(), ProblemType.INVALID, error);
         }
         return withPresentUser(tx, command.user(), user -> {
             ProviderAccount account = user.account();
@@ -192,7 +195,7 @@ public final class UserHandler {
                 id,
                 user -> user.removed() == null
                         ? action.apply(user)
-                        : rejected(id, Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name()));
+                        : rejected(id, ProblemType.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name()));
     }
 
     static CommandHandlerResult restore(StateTransaction tx, RestoreUser command) {
@@ -253,7 +256,7 @@ public final class UserHandler {
     }
 
     static CommandHandlerResult notFound(Object subject) {
-        return rejected(subject, Reason.USER_UNKNOWN, MessageCode.USER_NOT_FOUND);
+        return rejected(subject, ProblemType.USER_UNKNOWN, MessageCode.USER_NOT_FOUND);
     }
 
     /**
@@ -266,7 +269,7 @@ public final class UserHandler {
             return notFound(command.user());
         }
         if (!isValid(command.refreshToken())) {
-            return rejected(claimed.id(), Reason.INVALID, MessageCode.REFRESH_TOKEN_INVALID);
+            return rejected(claimed.id(), ProblemType.INVALID, MessageCode.REFRESH_TOKEN_INVALID);
         }
         User known = tx.access.users().get(claimed.id());
         User successor = known != null
@@ -276,7 +279,8 @@ public final class UserHandler {
                         .findFirst()
                         .orElse(null);
         if (successor != null) {
-            return rejected(successor.id(), Reason.NOT_ALLOWED, MessageCode.USER_ACCOUNT_REPLACED, successor.name());
+            return rejected(
+                    successor.id(), ProblemType.NOT_ALLOWED, MessageCode.USER_ACCOUNT_REPLACED, successor.name());
         }
         User user = known != null ? known : newUser(tx, claimed, command.nameVerified());
         if (command.nameVerified() && user.name().equals(claimed.name())) {
@@ -286,7 +290,7 @@ public final class UserHandler {
                 .withAccount(accountOf(tx, user).afterSignIn(tx.revision, tx.time, command.refreshToken()));
         Message problem = user.role(tx.provider()).isPresent() ? null : user.accessProblem(tx.provider());
         if (problem != null && (known == null || known.removed() != null)) {
-            return rejected(user.id(), Reason.NOT_ALLOWED, problem);
+            return rejected(user.id(), ProblemType.NOT_ALLOWED, problem);
         }
         CommandHandlerResult stored = store(tx, user);
         return problem == null || stored.isRejected() ? stored : accepted(user.id(), problem);
@@ -376,7 +380,7 @@ public final class UserHandler {
             return unapproved;
         }
         if (!IdentityProvider.isValidIssuer(command.issuer()) || !Actor.User.isValidSubject(command.subject())) {
-            return rejected(user.id(), Reason.INVALID, MessageCode.USER_IDENTITY_INVALID);
+            return rejected(user.id(), ProblemType.INVALID, MessageCode.USER_IDENTITY_INVALID);
         }
         String newId = User.idOf(command.issuer(), command.subject());
         User target = newId.equals(user.id()) ? null : tx.access.users().get(newId);
@@ -386,7 +390,7 @@ public final class UserHandler {
             linked = linked.withAccount(awaitingSignIn(tx, user));
         } else if (user.removed() != null || target.removed() != null) {
             String name = user.removed() != null ? user.name() : target.name();
-            return rejected(user.id(), Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, name, name);
+            return rejected(user.id(), ProblemType.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, name, name);
         } else {
             linked = linked.withAccount(accountOf(tx, target).withSignedOut(tx.revision))
                     .withGroups(target.groups())

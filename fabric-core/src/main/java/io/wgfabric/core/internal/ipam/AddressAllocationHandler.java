@@ -3,11 +3,12 @@ package io.wgfabric.core.internal.ipam;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
@@ -16,7 +17,6 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.devices.DeviceHandler;
 import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
@@ -49,7 +49,7 @@ public final class AddressAllocationHandler {
     /** Adds the subnet of an imported server. Its clients use it already, so it need not be private. */
     public static CommandHandlerResult addImportedPool(StateTransaction tx, Prefix pool) {
         if (AddressRanges.NON_ROUTABLE.stream().anyMatch(pool::overlaps)) {
-            return rejected(pool, Reason.INVALID, MessageCode.SUBNET_NOT_ROUTABLE, pool);
+            return rejected(pool, ProblemType.INVALID, MessageCode.SUBNET_NOT_ROUTABLE, pool);
         }
         return addPool(tx, new AddPool(pool), false);
     }
@@ -60,23 +60,23 @@ public final class AddressAllocationHandler {
         pools.add(command.pool());
         if (pools.size() > ClusterLimits.MAX_POOLS) {
             return rejected(
-                    command.pool(), Reason.LIMIT_REACHED, MessageCode.POOL_LIMIT_REACHED, ClusterLimits.MAX_POOLS);
+                    command.pool(), ProblemType.LIMIT_REACHED, MessageCode.POOL_LIMIT_REACHED, ClusterLimits.MAX_POOLS);
         }
         Message error = validatePool(command.pool(), cluster.pools(), requirePrivate);
         if (error != null) {
-            return rejected(command.pool(), Reason.INVALID, error);
+            return rejected(command.pool(), ProblemType.INVALID, error);
         }
         for (Prefix range : AddressRanges.METADATA) {
             if (range.overlaps(command.pool())) {
                 return rejected(
-                        command.pool(), Reason.INVALID, MessageCode.POOL_OVERLAPS_METADATA, command.pool(), range);
+                        command.pool(), ProblemType.INVALID, MessageCode.POOL_OVERLAPS_METADATA, command.pool(), range);
             }
         }
         Prefix overlappingRoute = SubnetRoutingHandler.findOverlappingRoute(tx, command.pool());
         if (overlappingRoute != null) {
             return rejected(
                     command.pool(),
-                    Reason.ADDRESS_TAKEN,
+                    ProblemType.ADDRESS_TAKEN,
                     MessageCode.POOL_OVERLAPS_ROUTE,
                     command.pool(),
                     overlappingRoute);
@@ -91,14 +91,14 @@ public final class AddressAllocationHandler {
         Prefix pool = command.pool();
         List<Prefix> remaining = new ArrayList<>(tx.requireCluster().pools());
         if (!remaining.remove(pool)) {
-            return rejected(pool, Reason.ADDRESS_UNKNOWN, MessageCode.POOL_NOT_FOUND, pool);
+            return rejected(pool, ProblemType.ADDRESS_UNKNOWN, MessageCode.POOL_NOT_FOUND, pool);
         }
         Message use = findUse(tx, pool, remaining);
         if (use != null) {
-            return rejected(pool, Reason.ADDRESS_TAKEN, MessageCode.POOL_IN_USE, pool, use);
+            return rejected(pool, ProblemType.ADDRESS_TAKEN, MessageCode.POOL_IN_USE, pool, use);
         }
         if (remaining.isEmpty()) {
-            return rejected(pool, Reason.INVALID, MessageCode.POOL_IS_LAST);
+            return rejected(pool, ProblemType.INVALID, MessageCode.POOL_IS_LAST);
         }
         tx.cluster = tx.requireCluster().withPools(List.copyOf(remaining));
         tx.addresses = tx.addresses.withoutPool(pool);
@@ -189,7 +189,7 @@ public final class AddressAllocationHandler {
         AddressAllocator allocator = tx.addresses;
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
-            return rejected(address, Reason.INVALID, error);
+            return rejected(address, ProblemType.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (owner != null && !owner.equals(name)) {
@@ -205,12 +205,13 @@ public final class AddressAllocationHandler {
         }
         Address existing = allocator.reservedFor(name, address.isV4());
         if (existing != null && !existing.equals(address)) {
-            return rejected(address, Reason.ADDRESS_TAKEN, MessageCode.NODE_HAS_RESERVATION, existing, name, existing);
+            return rejected(
+                    address, ProblemType.ADDRESS_TAKEN, MessageCode.NODE_HAS_RESERVATION, existing, name, existing);
         }
         if (owner == null && allocator.reserved().size() >= ClusterLimits.MAX_RESERVATIONS) {
             return rejected(
                     address,
-                    Reason.LIMIT_REACHED,
+                    ProblemType.LIMIT_REACHED,
                     MessageCode.RESERVATION_LIMIT_REACHED,
                     ClusterLimits.MAX_RESERVATIONS);
         }
@@ -226,7 +227,7 @@ public final class AddressAllocationHandler {
     }
 
     private static CommandHandlerResult addressTaken(Address address, MessageCode code, Object... arguments) {
-        return rejected(address, Reason.ADDRESS_TAKEN, code, arguments);
+        return rejected(address, ProblemType.ADDRESS_TAKEN, code, arguments);
     }
 
     private static Object nameOf(StateTransaction tx, NodeId holder) {
@@ -239,7 +240,7 @@ public final class AddressAllocationHandler {
         AddressAllocator allocator = tx.addresses;
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
-            return rejected(address, Reason.INVALID, error);
+            return rejected(address, ProblemType.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (GatewaySettings.RESERVED_NAME.equals(owner)) {
@@ -260,7 +261,7 @@ public final class AddressAllocationHandler {
         }
         AddressAllocator.AddressHold cooldown = allocator.activeHold(address, tx.time);
         if (cooldown == null) {
-            return rejected(address, Reason.ADDRESS_UNKNOWN, MessageCode.ADDRESS_NOT_RESERVED, address);
+            return rejected(address, ProblemType.ADDRESS_UNKNOWN, MessageCode.ADDRESS_NOT_RESERVED, address);
         }
         tx.addresses = allocator.endCooldown(address);
         tx.events.add(new Event.AddressReleased(address));

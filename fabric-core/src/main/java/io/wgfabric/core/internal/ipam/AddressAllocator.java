@@ -6,9 +6,10 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.AddressStatus;
+import io.wgfabric.api.ipam.AddressAllocationInfo.State;
+import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressStatus;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import java.math.BigInteger;
 import java.time.Instant;
@@ -304,15 +305,15 @@ public record AddressAllocator(
         NodeId node = leases.get(address);
         NodeName owner = reserved.get(address);
         AddressHold hold = activeHold(address, now);
-        AddressStatus.State state;
+        State state;
         if (node != null) {
-            state = AddressStatus.State.LEASED;
+            state = State.LEASED;
         } else if (owner != null) {
-            state = AddressStatus.State.RESERVED;
+            state = State.RESERVED;
         } else if (hold != null) {
-            state = hold.token() == null ? AddressStatus.State.COOLDOWN : AddressStatus.State.HELD;
+            state = hold.token() == null ? State.COOLDOWN : State.HELD;
         } else {
-            state = AddressStatus.State.FREE;
+            state = State.FREE;
         }
         TokenId token = hold == null ? null : hold.token();
         Instant usableFrom = hold == null || owner != null ? null : hold.until();

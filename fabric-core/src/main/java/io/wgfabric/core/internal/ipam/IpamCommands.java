@@ -14,27 +14,26 @@ import java.util.Objects;
 
 /** The commands for address pools and reservations. */
 public final class IpamCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define("add-pool/1", AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
-// A manager can add a pool by importing a server, so it can also undo that.
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define("add-pool/1", AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
+            // A manager can add a pool by importing a server, so it can also undo that.
             define(
                     "remove-pool/1",
                     RemovePool.class,
                     c -> admins(c.pool()).allowingManagers(),
                     AddressAllocationHandler::removePool),
-define(
+            define(
                     "reserve-address/1",
                     ReserveAddress.class,
                     c -> operators(c.address()),
                     AddressAllocationHandler::reserve),
-define(
+            define(
                     "release-address/1",
                     ReleaseAddress.class,
                     c -> operators(c.address()),
                     AddressAllocationHandler::release));
 
-private IpamCommands() {}
-
+    private IpamCommands() {}
 
     /**
      * Adds an address pool. Existing nodes keep their addresses, and do not gain one when the first pool of an address
@@ -49,7 +48,6 @@ private IpamCommands() {}
         }
     }
 
-
     /**
      * Removes an address pool in which no address is leased, reserved or held for a token. Cooldowns in it end. If the
      * cluster has no devices, the gateways give up their shared address in the pool, and are reset if it was their
@@ -61,7 +59,6 @@ private IpamCommands() {}
         }
     }
 
-
     /**
      * Reserves an overlay address for the node with the given name, which need not have joined yet. A name can have one
      * reservation per address family.
@@ -72,7 +69,6 @@ private IpamCommands() {}
             Objects.requireNonNull(name);
         }
     }
-
 
     /**
      * Makes an IP address available for allocation. The address must be reserved, or recently released and not yet

@@ -8,11 +8,11 @@ import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequir
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
@@ -24,37 +24,36 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for key rotations. */
 public final class KeyCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "rotate-node-key/1",
                     RotateNodeKey.class,
                     c -> operatorsOrSelf(c.node()),
                     KeyRotationHandler::rotate),
-define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
-define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
-define(
+            define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
+            define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
+            define(
                     "rotate-signing-key/1",
                     RotateSigningKey.class,
                     c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
                     SigningKeyHandler::rotate),
-define(
+            define(
                     "activate-signing-key/1",
                     ActivateSigningKey.class,
                     c -> system(SigningKeyNames.keyName(c.key(), c.generation())),
                     SigningKeyHandler::activate),
-define(
+            define(
                     "retire-signing-key/1",
                     RetireSigningKey.class,
                     c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
                     SigningKeyHandler::retire),
-define(
+            define(
                     "rotate-sealing-key/1",
                     RotateSealingKey.class,
                     c -> admins("sealing-key-" + c.generation()),
                     SealingKeyHandler::rotate));
 
-private KeyCommands() {}
-
+    private KeyCommands() {}
 
     /**
      * Starts a rotation of a node's WireGuard keys; see {@code KeyRotation}. Rejected for a device, an inactive node
@@ -65,7 +64,6 @@ private KeyCommands() {}
             Objects.requireNonNull(node);
         }
     }
-
 
     /**
      * Publishes a node's new public key during a key rotation. The key is for the WireGuard interface that is not in
@@ -79,7 +77,6 @@ private KeyCommands() {}
         }
     }
 
-
     /**
      * Advances a node's key rotation to its next phase, or aborts it. A phase ends when all online nodes have completed
      * it, and a rotation is aborted when its node goes offline. On abort, pairs that had switched return to the main
@@ -87,13 +84,12 @@ private KeyCommands() {}
      *
      * @param from the phase to end; the command is rejected if the rotation is in another phase
      */
-    public record AdvanceRotation(NodeId node, KeyRotation.Phase from, boolean abort) implements Command {
+    public record AdvanceRotation(NodeId node, KeyRotationPhase from, boolean abort) implements Command {
         public AdvanceRotation {
             Objects.requireNonNull(node);
             Objects.requireNonNull(from);
         }
     }
-
 
     /**
      * Starts a signing key rotation by publishing the next key to all managers.
@@ -128,14 +124,12 @@ private KeyCommands() {}
         }
     }
 
-
     /** Activates the newest signing key. Submitted once every manager has that key. The old private key is deleted. */
     public record ActivateSigningKey(SigningKeyType key, int generation) implements Command {
         public ActivateSigningKey {
             Objects.requireNonNull(key);
         }
     }
-
 
     /**
      * Completes a signing key rotation. Signatures of the old key are no longer trusted afterwards. Retiring a token
@@ -148,7 +142,6 @@ private KeyCommands() {}
             Objects.requireNonNull(key);
         }
     }
-
 
     /**
      * Replaces the key that encrypts the cluster's secrets. All secrets are re-encrypted. The new key is distributed to

@@ -3,13 +3,13 @@ package io.wgfabric.core.internal.keys;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
@@ -39,10 +39,10 @@ public final class KeyRotationHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.ROTATION_OF_DEVICE, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.ROTATION_OF_DEVICE, node.name());
         }
         if (node.endpoints().isFixed()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.ROTATION_OF_PLAIN_NODE, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.ROTATION_OF_PLAIN_NODE, node.name());
         }
         if (!node.isActive()) {
             MessageCode code = switch (node.state()) {
@@ -50,12 +50,12 @@ public final class KeyRotationHandler {
                 case EXPIRED -> MessageCode.NODE_IS_EXPIRED;
                 default -> MessageCode.ROTATION_OF_QUARANTINED_NODE;
             };
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, code, node.name());
         }
         if (node.rotation() != null) {
-            return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, MessageCode.ROTATION_IN_PROGRESS, node.name());
+            return rejected(node.id(), ProblemType.ROTATION_WRONG_PHASE, MessageCode.ROTATION_IN_PROGRESS, node.name());
         }
-        setPhase(tx, node, Phase.WAITING);
+        setPhase(tx, node, KeyRotationPhase.WAITING);
         resumeWaiting(tx);
         return accepted(node.id(), MessageCode.ROTATION_STARTED);
     }
@@ -65,18 +65,22 @@ public final class KeyRotationHandler {
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        Phase expectedPhase = command.slot() == InterfaceSlot.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
+        KeyRotationPhase expectedPhase =
+                command.slot() == InterfaceSlot.SPARE ? KeyRotationPhase.REKEY_SPARE : KeyRotationPhase.REKEY_MAIN;
         if (node.rotation() == null || node.rotation().phase() != expectedPhase) {
             return wrongPhase(node, expectedPhase);
         }
         if (tx.ownerOf(command.key()) != null) {
-            return rejected(node.id(), Reason.KEY_TAKEN, MessageCode.KEY_IN_USE);
+            return rejected(node.id(), ProblemType.KEY_TAKEN, MessageCode.KEY_IN_USE);
         }
         Node rekeyed = node.withKeys(
                 node.keys().withKey(command.slot(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
                 // Only a new main key resets the key age, so an aborted rotation does not.
                 command.slot() == InterfaceSlot.MAIN ? tx.time : node.keyState().since());
-        setPhase(tx, rekeyed, command.slot() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
+        setPhase(
+                tx,
+                rekeyed,
+                command.slot() == InterfaceSlot.SPARE ? KeyRotationPhase.READY : KeyRotationPhase.MOVE_BACK);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         resumeWaiting(tx);
         return accepted(node.id(), MessageCode.KEY_PUBLISHED, command.slot(), command.key());
@@ -91,7 +95,7 @@ public final class KeyRotationHandler {
         if (rotation == null || rotation.phase() != command.from()) {
             return wrongPhase(node, command.from());
         }
-        Phase next = command.abort() ? afterAbort(command.from()) : afterSuccess(command.from());
+        KeyRotationPhase next = command.abort() ? afterAbort(command.from()) : afterSuccess(command.from());
         if (next == command.from()) {
             return wrongPhase(node, command.from());
         }
@@ -106,17 +110,17 @@ public final class KeyRotationHandler {
      * Returns the key rotation phase that follows {@code from}, or null after the last.
      * Returns {@code from} itself if only the rotating node can end that phase.
      */
-    private static @Nullable Phase afterSuccess(Phase from) {
+    private static @Nullable KeyRotationPhase afterSuccess(KeyRotationPhase from) {
         return switch (from) {
-            case MOVE_OUT -> Phase.REKEY_MAIN;
+            case MOVE_OUT -> KeyRotationPhase.REKEY_MAIN;
             case MOVE_BACK -> null;
             default -> from;
         };
     }
 
-    private static @Nullable Phase afterAbort(Phase from) {
+    private static @Nullable KeyRotationPhase afterAbort(KeyRotationPhase from) {
         return switch (from) {
-            case MOVE_OUT, REKEY_MAIN -> Phase.MOVE_BACK;
+            case MOVE_OUT, REKEY_MAIN -> KeyRotationPhase.MOVE_BACK;
             case MOVE_BACK -> from;
             default -> null;
         };
@@ -125,10 +129,10 @@ public final class KeyRotationHandler {
     /** Resumes waiting key rotations that are no longer blocked. Call it after any change that can unblock one. */
     public static void resumeWaiting(StateTransaction tx) {
         if (!anyRotation(tx, KeyRotation::usesSpare)) {
-            moveAll(tx, Phase.WAITING, Phase.REKEY_SPARE);
+            moveAll(tx, KeyRotationPhase.WAITING, KeyRotationPhase.REKEY_SPARE);
         }
-        if (!anyRotation(tx, rotation -> rotation.phase() == Phase.REKEY_SPARE)) {
-            moveAll(tx, Phase.READY, Phase.MOVE_OUT);
+        if (!anyRotation(tx, rotation -> rotation.phase() == KeyRotationPhase.REKEY_SPARE)) {
+            moveAll(tx, KeyRotationPhase.READY, KeyRotationPhase.MOVE_OUT);
         }
     }
 
@@ -139,7 +143,7 @@ public final class KeyRotationHandler {
                 .anyMatch(predicate);
     }
 
-    private static void moveAll(StateTransaction tx, Phase from, Phase to) {
+    private static void moveAll(StateTransaction tx, KeyRotationPhase from, KeyRotationPhase to) {
         for (Node node : tx.nodes().values()) {
             if (node.rotation() != null && node.rotation().phase() == from) {
                 setPhase(tx, node, to);
@@ -147,17 +151,17 @@ public final class KeyRotationHandler {
         }
     }
 
-    private static void setPhase(StateTransaction tx, Node node, @Nullable Phase phase) {
+    private static void setPhase(StateTransaction tx, Node node, @Nullable KeyRotationPhase phase) {
         KeyRotation current = node.rotation();
         Instant began = current == null ? tx.time : current.started();
         tx.updateNode(node.withRotation(phase == null ? null : new KeyRotation(phase, began, tx.revision)));
     }
 
-    private static CommandHandlerResult wrongPhase(Node node, Phase expectedPhase) {
+    private static CommandHandlerResult wrongPhase(Node node, KeyRotationPhase expectedPhase) {
         KeyRotation rotation = node.rotation();
         Message message = rotation == null
                 ? MessageCode.ROTATION_NOT_IN_PROGRESS.with(node.name(), expectedPhase)
                 : MessageCode.ROTATION_WRONG_PHASE.with(node.name(), rotation.phase(), expectedPhase);
-        return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
+        return rejected(node.id(), ProblemType.ROTATION_WRONG_PHASE, message);
     }
 }

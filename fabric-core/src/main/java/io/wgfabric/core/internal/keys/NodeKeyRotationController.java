@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.CommandSubmitter;
@@ -14,8 +15,8 @@ import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.protocol.internal.netmap.NodeVisibility;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -106,7 +107,7 @@ public final class NodeKeyRotationController {
         boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
         if (timedOut
                 && !offline
-                && rotation.phase() == KeyRotation.Phase.MOVE_OUT
+                && rotation.phase() == KeyRotationPhase.MOVE_OUT
                 && skipStragglers(node, unconverged)) {
             phases.remove(node.id()); // restart the phase timer without the stragglers
             return;

@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.keys;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.MessageCode;
@@ -33,14 +33,14 @@ public final class SealingKeyHandler {
         if (command.generation() != nextGeneration) {
             return rejected(
                     subject,
-                    Reason.SEALING_OUTDATED,
+                    ProblemType.SEALING_OUTDATED,
                     MessageCode.SEALING_KEY_CHANGED_CONCURRENTLY,
                     tx.sealing.generation());
         }
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
-            return rejected(subject, Reason.INVALID, MessageCode.SECRETS_CHANGED_CONCURRENTLY);
+            return rejected(subject, ProblemType.INVALID, MessageCode.SECRETS_CHANGED_CONCURRENTLY);
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
         for (Node node : tx.nodes().values()) {
@@ -49,7 +49,7 @@ public final class SealingKeyHandler {
             }
         }
         if (!command.wrapped().keySet().equals(managers.keySet())) {
-            return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.MANAGERS_CHANGED_CONCURRENTLY);
+            return rejected(subject, ProblemType.SEALING_OUTDATED, MessageCode.MANAGERS_CHANGED_CONCURRENTLY);
         }
         tx.secrets = TreePMap.from(command.secrets());
         tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));

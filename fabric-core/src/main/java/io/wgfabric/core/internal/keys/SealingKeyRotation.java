@@ -1,14 +1,14 @@
 package io.wgfabric.core.internal.keys;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SealingKeyState;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
@@ -38,7 +38,7 @@ public final class SealingKeyRotation {
 
     /**
      * Replaces the key that encrypts the cluster's secrets. The stage completes with the state of the new key. If the
-     * rotation is rejected, the stage fails with {@link io.wgfabric.api.CommandRejectedException} and nothing changes.
+     * rotation is rejected, the stage fails with {@link io.wgfabric.api.internal.CommandRejectedException} and nothing changes.
      * A retry with the same request ID returns the original outcome.
      */
     public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {

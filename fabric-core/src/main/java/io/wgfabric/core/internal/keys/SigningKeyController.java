@@ -1,10 +1,10 @@
 package io.wgfabric.core.internal.keys;
 
-import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.core.internal.command.CommandSubmitter;
 import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;

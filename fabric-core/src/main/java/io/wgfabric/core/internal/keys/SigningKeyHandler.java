@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.keys;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
@@ -43,7 +43,7 @@ public final class SigningKeyHandler {
         if (!generations.isStable()) {
             return rejected(
                     subject,
-                    Reason.SIGNING_KEY_OUTDATED,
+                    ProblemType.SIGNING_KEY_OUTDATED,
                     MessageCode.SIGNING_ROTATION_IN_PROGRESS,
                     generations.oldest());
         }
@@ -51,13 +51,13 @@ public final class SigningKeyHandler {
             return outdated(subject, generations);
         }
         if (!hasNoConflictingRotation(tx, command.key())) {
-            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, MessageCode.SIGNING_ROTATIONS_CONFLICT);
+            return rejected(subject, ProblemType.SIGNING_KEY_OUTDATED, MessageCode.SIGNING_ROTATIONS_CONFLICT);
         }
         if (command.sealingGeneration() != tx.sealing.generation()) {
-            return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+            return rejected(subject, ProblemType.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return rejected(subject, Reason.INVALID, MessageCode.SIGNING_KEY_LENGTH_INVALID, MAX_BYTES);
+            return rejected(subject, ProblemType.INVALID, MessageCode.SIGNING_KEY_LENGTH_INVALID, MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.CA;
         Bytes cross = command.crossCertificate();
@@ -65,11 +65,11 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerGeneration() != 0) {
-            return rejected(subject, Reason.INVALID, MessageCode.SIGNING_CERTIFICATES_INVALID);
+            return rejected(subject, ProblemType.INVALID, MessageCode.SIGNING_CERTIFICATES_INVALID);
         }
         int signerGeneration = generationsOf(tx, SigningKeyType.NETMAP).active();
         if (isCa && command.signerGeneration() != signerGeneration) {
-            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, MessageCode.NETMAP_KEY_CHANGED_CONCURRENTLY);
+            return rejected(subject, ProblemType.SIGNING_KEY_OUTDATED, MessageCode.NETMAP_KEY_CHANGED_CONCURRENTLY);
         }
         if (cross != null && signer != null) {
             tx.publicKeys = tx.publicKeys
@@ -162,7 +162,7 @@ public final class SigningKeyHandler {
     private static CommandHandlerResult outdated(String subject, SigningKeyVersions generations) {
         return rejected(
                 subject,
-                Reason.SIGNING_KEY_OUTDATED,
+                ProblemType.SIGNING_KEY_OUTDATED,
                 MessageCode.SIGNING_KEY_VERSIONS_MISMATCH,
                 generations.active(),
                 generations.oldest(),

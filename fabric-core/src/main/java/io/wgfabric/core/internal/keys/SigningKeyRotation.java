@@ -1,14 +1,14 @@
 package io.wgfabric.core.internal.keys;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
@@ -53,7 +53,7 @@ public final class SigningKeyRotation {
 
     /**
      * Starts rotating a signing key. Completes with the new key generations, or fails with
-     * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another key.
+     * {@link io.wgfabric.api.internal.CommandRejectedException}. A retry with the same request ID does not generate another key.
      */
     public CompletionStage<SigningKeyVersions> rotate(Actor actor, RequestId request, SigningKeyType key) {
         return fabric.submitOnce(actor, request, view -> rotateCommand(view, key))
@@ -121,7 +121,7 @@ public final class SigningKeyRotation {
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
             throw new CommandRejectedException(new CommandRejection(
-                    Reason.SEALING_OUTDATED, "this manager has not loaded the latest CA key yet; retry shortly"));
+                    ProblemType.SEALING_OUTDATED, "this manager has not loaded the latest CA key yet; retry shortly"));
         }
         return ca;
     }

@@ -1,5 +1,6 @@
 package io.wgfabric.core.internal.log;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import java.time.Duration;
 import java.util.Set;

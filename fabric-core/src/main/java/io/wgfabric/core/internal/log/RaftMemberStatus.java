@@ -1,5 +1,6 @@
 package io.wgfabric.core.internal.log;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.internal.log;
 
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.internal.UnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown when an operation on the replicated log fails. The message is one line, suitable for operators. */

@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.managers;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.command.CommandSubmitter;
 import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
 import java.util.Objects;

@@ -3,10 +3,10 @@ package io.wgfabric.core.internal.managers;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
@@ -31,7 +31,7 @@ public final class FeatureLevelUpgradeHandler {
         List<String> outdatedManagers = managersBelow(tx, required);
         return rejected(
                 subject,
-                Reason.LEVEL_TOO_LOW,
+                ProblemType.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
                         ? MessageCode.LEVEL_NOT_RAISED_YET.with(required, cluster.featureLevel())
                         : MessageCode.LEVEL_NEEDS_UPGRADE.with(
@@ -46,7 +46,7 @@ public final class FeatureLevelUpgradeHandler {
         }
         return rejected(
                 subject,
-                Reason.LEVEL_TOO_LOW,
+                ProblemType.LEVEL_TOO_LOW,
                 MessageCode.MANAGER_TOO_OLD,
                 cluster.featureLevel(),
                 services.maxFeatureLevel());
@@ -56,13 +56,13 @@ public final class FeatureLevelUpgradeHandler {
         Cluster cluster = tx.cluster;
         if (cluster == null || command.featureLevel() <= cluster.featureLevel()) {
             return rejected(
-                    "feature-level-" + command.featureLevel(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
+                    "feature-level-" + command.featureLevel(), ProblemType.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
         }
         List<String> outdatedManagers = managersBelow(tx, command.featureLevel());
         if (!outdatedManagers.isEmpty()) {
             return rejected(
                     "feature-level-" + command.featureLevel(),
-                    Reason.LEVEL_TOO_LOW,
+                    ProblemType.LEVEL_TOO_LOW,
                     MessageCode.LEVEL_BLOCKED_BY_MANAGERS,
                     String.join(", ", outdatedManagers));
         }

@@ -47,7 +47,8 @@ public final class LeaderControlLoop {
     private StateVersion examinedVersion = StateVersion.NONE;
 
     /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
-    public LeaderControlLoop(StateReplica fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
+    public LeaderControlLoop(
+            StateReplica fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
         this.presence = presence;

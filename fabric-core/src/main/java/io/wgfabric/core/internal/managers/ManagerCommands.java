@@ -4,7 +4,7 @@ import static io.wgfabric.core.internal.state.CommandDefinition.define;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.core.internal.cluster.ClusterLifecycleHandler;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
@@ -14,28 +14,26 @@ import java.util.Objects;
 
 /** The commands for the set of managers. */
 public final class ManagerCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "raise-feature-level/1",
                     RaiseFeatureLevel.class,
                     c -> system("feature-level-" + c.featureLevel()),
                     FeatureLevelUpgradeHandler::raise),
-define(
+            define(
                     "recover-cluster/1",
                     RecoverCluster.class,
                     c -> new PermissionRequirement(
                             c.survivor(), null, false, false, OperatorRole.OPERATOR, false, true),
                     ClusterLifecycleHandler::recover));
 
-private ManagerCommands() {}
-
+    private ManagerCommands() {}
 
     /**
      * Raises the feature level. Every manager must support the new level. This cannot
      * be undone.
      */
     public record RaiseFeatureLevel(int featureLevel) implements Command {}
-
 
     /**
      * Recovers a cluster that has lost its quorum by removing all managers but one. This starts a new epoch, and any

@@ -2,17 +2,17 @@ package io.wgfabric.core.internal.managers;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.ipam.AddressAllocationInfo.State;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.devices.GatewaySet;
 import io.wgfabric.core.internal.ipam.AddressAllocator;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
@@ -61,7 +61,7 @@ public record ManagerSuccession(FabricState state, JoinNode join, RemovedNode to
         return tombstone.node().addresses().stream()
                 .filter(address -> allocator.isCoolingDown(address, now)
                         || (allocator.isAllocatable(address)
-                                && allocator.usage(address, now).state() == AddressStatus.State.FREE))
+                                && allocator.usage(address, now).state() == State.FREE))
                 .toList();
     }
 

@@ -4,8 +4,8 @@ import static io.wgfabric.core.internal.state.CommandDefinition.define;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import java.util.List;
@@ -14,25 +14,21 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for the mesh settings. */
 public final class MeshCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
-                    "set-mesh-settings/1",
-                    SetMeshSettings.class,
-                    c -> admins("mesh"),
-                    MeshSettingsHandler::set),
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define("set-mesh-settings/1", SetMeshSettings.class, c -> admins("mesh"), MeshSettingsHandler::set),
+            define(
                     "set-preshared-keys/1",
                     SetPresharedKeys.class,
                     c -> admins("preshared-keys"),
                     PresharedKeyHandler::set));
 
-private MeshCommands() {}
-
+    private MeshCommands() {}
 
     /**
      * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub.
      */
-    public record SetMeshSettings(MeshSettings settings, @Nullable String ifMatch) implements Command {
+    public record SetMeshSettings(
+            MeshSettings settings, @Nullable String ifMatch) implements Command {
         public SetMeshSettings(MeshSettings settings) {
             this(settings, null);
         }
@@ -41,7 +37,6 @@ private MeshCommands() {}
             Objects.requireNonNull(settings);
         }
     }
-
 
     /**
      * Enables or disables WireGuard pre-shared keys (PSKs). Enabling them sets a new cluster secret; see {@link

@@ -3,10 +3,10 @@ package io.wgfabric.core.internal.mesh;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
@@ -20,7 +20,7 @@ final class MeshSettingsHandler {
         Cluster cluster = tx.requireCluster();
         boolean hubTopology = command.settings().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(node -> node.isActive() && node.isHub())) {
-            return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_NEEDS_HUB);
+            return rejected("mesh", ProblemType.INVALID, MessageCode.TOPOLOGY_NEEDS_HUB);
         }
 
         tx.cluster = cluster.withMeshSettings(command.settings());

@@ -3,14 +3,14 @@ package io.wgfabric.core.internal.mesh;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PresharedKeyState;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetPresharedKeys;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
@@ -46,14 +46,14 @@ public final class PresharedKeyHandler {
         int expectedGeneration = enable ? current.generation() + 1 : current.generation();
         if (command.generation() != expectedGeneration) {
             return rejected(
-                    subject, Reason.SEALING_OUTDATED, MessageCode.PSK_CHANGED_CONCURRENTLY, current.generation());
+                    subject, ProblemType.SEALING_OUTDATED, MessageCode.PSK_CHANGED_CONCURRENTLY, current.generation());
         }
         if (secret != null) {
             if (command.sealingGeneration() != tx.sealing.generation()) {
-                return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+                return rejected(subject, ProblemType.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
-                return rejected(subject, Reason.INVALID, MessageCode.PSK_LENGTH_INVALID, MAX_BYTES);
+                return rejected(subject, ProblemType.INVALID, MessageCode.PSK_LENGTH_INVALID, MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
         }

@@ -1,27 +1,27 @@
 package io.wgfabric.core.internal.mesh;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PresharedKeyState;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.internal.crypto.PresharedKeyDerivation;
+import io.wgfabric.core.internal.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetPresharedKeys;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.netmap.NodeVisibility;
-import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
-import io.wgfabric.protocol.internal.wire.PresharedKeyResponse.IssuedKey;
+import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
+import io.wgfabric.protocol.internal.wire.PresharedKeyResponse.IssuedKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class PresharedKeyIssuer {
 
     /**
      * Enables or disables PSKs. Completes with the new PSK settings, or fails with
-     * {@link io.wgfabric.api.CommandRejectedException}. A retry with the same request ID does not generate another
+     * {@link io.wgfabric.api.internal.CommandRejectedException}. A retry with the same request ID does not generate another
      * secret.
      */
     public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean enabled) {

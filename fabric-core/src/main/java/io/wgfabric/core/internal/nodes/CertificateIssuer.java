@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.nodes;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
@@ -51,7 +51,7 @@ public final class CertificateIssuer {
     }
 
     private static CommandRejectedException invalid(String message) {
-        return new CommandRejectedException(new CommandRejection(Reason.INVALID, message));
+        return new CommandRejectedException(new CommandRejection(ProblemType.INVALID, message));
     }
 
     public static X509Certificate issue(ClusterKeyring keyring, Node node, PublicKey subject, InstantSource clock) {

@@ -3,24 +3,24 @@ package io.wgfabric.core.internal.nodes;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.ipam.AddressAllocator;
 import io.wgfabric.core.internal.managers.FeatureLevelUpgradeHandler;
@@ -123,7 +123,8 @@ public final class JoinHandler {
     }
 
     /** Returns the name of a joining node: that of its token, or else the requested name, or else its ID. */
-    public static NodeName nameOf(StateTransaction tx, NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
+    public static NodeName nameOf(
+            StateTransaction tx, NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
         if (token != null && token.name() != null) {
             return token.name();
         }
@@ -147,12 +148,12 @@ public final class JoinHandler {
             boolean isFirstManager = command.role() == NodeRole.MGMT
                     && tx.nodes().values().stream().noneMatch(Node::isManager);
             if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
-                return rejected(command.node(), Reason.NOT_ALLOWED, MessageCode.JOIN_NEEDS_TOKEN);
+                return rejected(command.node(), ProblemType.NOT_ALLOWED, MessageCode.JOIN_NEEDS_TOKEN);
             }
         } else {
             if (actor.kind() == Actor.Kind.TOKEN
                     && !actor.id().equals(command.token().text())) {
-                return rejected(command.node(), Reason.NOT_ALLOWED, MessageCode.JOIN_TOKEN_MISMATCH);
+                return rejected(command.node(), ProblemType.NOT_ALLOWED, MessageCode.JOIN_TOKEN_MISMATCH);
             }
             CommandHandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
             if (tokenRejection != null) {
@@ -160,7 +161,7 @@ public final class JoinHandler {
             }
         }
         if ((command.role() == NodeRole.MGMT) != (command.services() != null)) {
-            return rejected(command.node(), Reason.INVALID, MessageCode.JOIN_SERVICES_INVALID);
+            return rejected(command.node(), ProblemType.INVALID, MessageCode.JOIN_SERVICES_INVALID);
         }
         CommandHandlerResult levelRejection =
                 FeatureLevelUpgradeHandler.validate(tx, command.node(), command.services());
@@ -173,7 +174,7 @@ public final class JoinHandler {
         }
         NodeId holder = tx.ownerOf(name);
         if (token != null && token.name() != null && holder != null && !holder.equals(command.node())) {
-            return rejected(command.node(), Reason.NAME_TAKEN, MessageCode.NAME_OF_TOKEN_IN_USE, name);
+            return rejected(command.node(), ProblemType.NAME_TAKEN, MessageCode.NAME_OF_TOKEN_IN_USE, name);
         }
         CommandHandlerResult conflict = validate(tx, command.node(), name, command.keys());
         if (conflict != null) {
@@ -183,7 +184,7 @@ public final class JoinHandler {
                 && tx.nodes().values().stream().filter(Node::isManager).count() >= ClusterLimits.MAX_MANAGERS) {
             return rejected(
                     command.node(),
-                    Reason.LIMIT_REACHED,
+                    ProblemType.LIMIT_REACHED,
                     MessageCode.MANAGER_LIMIT_REACHED,
                     ClusterLimits.MAX_MANAGERS);
         }
@@ -197,7 +198,7 @@ public final class JoinHandler {
     public static @Nullable CommandHandlerResult validate(
             StateTransaction tx, NodeId node, NodeName name, NodePublicKeys keys) {
         if (tx.nodes().containsKey(node)) {
-            return rejected(node, Reason.NODE_EXISTS, MessageCode.NODE_EXISTS);
+            return rejected(node, ProblemType.NODE_EXISTS, MessageCode.NODE_EXISTS);
         }
         CommandHandlerResult nameRejection = NodeCommandHandler.validateName(tx, node, name);
         if (nameRejection != null) {
@@ -205,11 +206,11 @@ public final class JoinHandler {
         }
         for (InterfaceSlot interfaceSlot : InterfaceSlot.values()) {
             if (tx.ownerOf(keys.key(interfaceSlot)) != null) {
-                return rejected(node, Reason.KEY_TAKEN, MessageCode.KEY_BELONGS_TO_NODE);
+                return rejected(node, ProblemType.KEY_TAKEN, MessageCode.KEY_BELONGS_TO_NODE);
             }
         }
         if (tx.nodes().size() >= ClusterLimits.MAX_NODES) {
-            return rejected(node, Reason.LIMIT_REACHED, MessageCode.NODE_LIMIT_REACHED, ClusterLimits.MAX_NODES);
+            return rejected(node, ProblemType.LIMIT_REACHED, MessageCode.NODE_LIMIT_REACHED, ClusterLimits.MAX_NODES);
         }
         return null;
     }
@@ -231,7 +232,7 @@ public final class JoinHandler {
             if (token != null && fixed != null && fixed.isV4() == v4) {
                 // The detailed reason would name a node that the policy may hide from this one.
                 if (tx.addresses.checkAvailable(fixed, name, token.id(), tx.time) != null) {
-                    return rejected(node, Reason.ADDRESS_TAKEN, MessageCode.ADDRESS_OF_TOKEN_UNAVAILABLE, fixed);
+                    return rejected(node, ProblemType.ADDRESS_TAKEN, MessageCode.ADDRESS_OF_TOKEN_UNAVAILABLE, fixed);
                 }
                 tx.addresses = tx.addresses.lease(fixed, node);
                 allocated.add(fixed);
@@ -284,6 +285,6 @@ public final class JoinHandler {
     private static CommandHandlerResult poolExhausted(StateTransaction tx, NodeId node, boolean v4) {
         AddressAllocator.HoldExpiry nextExpiry = tx.addresses.earliestExpiry(v4);
         Object until = nextExpiry == null ? "" : MessageCode.SUFFIX_BEFORE.with(nextExpiry.until());
-        return rejected(node, Reason.POOL_EXHAUSTED, MessageCode.ADDRESSES_EXHAUSTED, v4 ? "IPv4" : "IPv6", until);
+        return rejected(node, ProblemType.POOL_EXHAUSTED, MessageCode.ADDRESSES_EXHAUSTED, v4 ? "IPv4" : "IPv6", until);
     }
 }

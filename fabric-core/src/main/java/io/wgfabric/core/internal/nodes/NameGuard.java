@@ -2,7 +2,8 @@ package io.wgfabric.core.internal.nodes;
 
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -10,17 +11,16 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.UserSyntax;
-import io.wgfabric.api.internal.state.Node.NameOrigin;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.services.ServiceHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
@@ -97,7 +97,8 @@ public final class NameGuard {
     }
 
     /** Checks that a policy may refer to the nodes and users that it names. */
-    public static @Nullable CommandHandlerResult validateReferences(StateTransaction tx, Object subject, AccessPolicy policy) {
+    public static @Nullable CommandHandlerResult validateReferences(
+            StateTransaction tx, Object subject, AccessPolicy policy) {
         return policy.grantingSelectors()
                 .filter(selector -> selector.kind() == PolicySelector.Kind.USER)
                 .flatMap(selector -> Stream.ofNullable(tx.access.findUser(selector.value())))
@@ -108,7 +109,7 @@ public final class NameGuard {
     }
 
     private static CommandHandlerResult unapproved(Object subject, User user) {
-        return rejected(subject, Reason.INVALID, MessageCode.USER_NAME_NOT_APPROVED, user.name());
+        return rejected(subject, ProblemType.INVALID, MessageCode.USER_NAME_NOT_APPROVED, user.name());
     }
 
     private static boolean isUserReferenced(StateTransaction tx, String name) {
@@ -116,7 +117,7 @@ public final class NameGuard {
     }
 
     public static @Nullable CommandHandlerResult validateNotReserved(Object subject, NodeName name) {
-        return name.isReserved() ? rejected(subject, Reason.INVALID, name.reservedError()) : null;
+        return name.isReserved() ? rejected(subject, ProblemType.INVALID, name.reservedError()) : null;
     }
 
     /** Returns who chose the name of a joining node. A node without a token is added by an operator. */
@@ -139,7 +140,7 @@ public final class NameGuard {
         Message advice = token == null
                 ? MessageCode.HINT_IMPORT_UNDER_OTHER_NAME.with()
                 : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(token.role().label(), name);
-        return rejected(node, Reason.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
+        return rejected(node, ProblemType.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
     }
 
     /** Checks that a command may add references to these names. */
@@ -154,7 +155,7 @@ public final class NameGuard {
                 .toList();
         return unapproved.isEmpty()
                 ? null
-                : rejected(subject, Reason.NODE_WRONG_STATE, NodeName.unapprovedError(unapproved));
+                : rejected(subject, ProblemType.NODE_WRONG_STATE, NodeName.unapprovedError(unapproved));
     }
 
     static boolean isProtected(StateTransaction tx, NodeName name) {

@@ -3,17 +3,17 @@ package io.wgfabric.core.internal.nodes;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.devices.DeviceCommands.RenewDevice;
 import io.wgfabric.core.internal.devices.DeviceHandler;
 import io.wgfabric.core.internal.dns.DnsHandler;
@@ -53,7 +53,7 @@ public final class NodeCommandHandler {
     private NodeCommandHandler() {}
 
     public static CommandHandlerResult nodeNotFound(NodeId node) {
-        return rejected(node, Reason.NODE_UNKNOWN, MessageCode.NODE_NOT_FOUND, node);
+        return rejected(node, ProblemType.NODE_UNKNOWN, MessageCode.NODE_NOT_FOUND, node);
     }
 
     /** Approves a pending node, or the name that a node chose for itself. */
@@ -65,7 +65,7 @@ public final class NodeCommandHandler {
         if (!node.isPending() && (node.isQuarantined() || !node.isSelfNamed())) {
             MessageCode code =
                     node.isQuarantined() ? MessageCode.APPROVAL_OF_QUARANTINED_NODE : MessageCode.NODE_NOT_PENDING;
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, code, node.name());
         }
         Node approved = node.withNameOrigin(Node.NameOrigin.OPERATOR);
         tx.updateNode(
@@ -82,10 +82,10 @@ public final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager() != (command.services() != null)) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_SERVICES_INVALID);
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.NODE_SERVICES_INVALID);
         }
         if (node.endpoints().isFixed() != command.endpoints().isFixed()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.PLAIN_NODE_CHANGED, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.PLAIN_NODE_CHANGED, node.name());
         }
         CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
@@ -96,7 +96,11 @@ public final class NodeCommandHandler {
                 && node.id().equals(node.routing().gateway())
                 && command.endpoints().usesPort(gateways.port())) {
             return rejected(
-                    node.id(), Reason.INVALID, MessageCode.NODE_PORT_USED_BY_DEVICES, node.name(), gateways.port());
+                    node.id(),
+                    ProblemType.INVALID,
+                    MessageCode.NODE_PORT_USED_BY_DEVICES,
+                    node.name(),
+                    gateways.port());
         }
         tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
         return accepted(
@@ -110,7 +114,7 @@ public final class NodeCommandHandler {
         }
         Node updated = node.withIpv6Disabled(!command.enabled());
         if (updated.usableAddresses().isEmpty()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_NEEDS_IPV6, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.NODE_NEEDS_IPV6, node.name());
         }
         tx.updateNode(updated);
         return accepted(node.id(), MessageCode.USABLE_ADDRESSES_CHANGED, updated.usableAddresses());
@@ -125,7 +129,8 @@ public final class NodeCommandHandler {
         if (node.isQuarantined()
                 && (tx.actor.id().equals(node.id().text())
                         || (tx.actor.user() != null && !PermissionChecker.isOperator(tx)))) {
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.REMOVAL_OF_QUARANTINED_NODE, node.name());
+            return rejected(
+                    node.id(), ProblemType.NODE_WRONG_STATE, MessageCode.REMOVAL_OF_QUARANTINED_NODE, node.name());
         }
         if (!isWithinLimit(command.reason())) {
             return reasonTooLong(node.id());
@@ -158,15 +163,15 @@ public final class NodeCommandHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.RENEWAL_OF_MANAGER, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.RENEWAL_OF_MANAGER, node.name());
         }
         if (node.isExpired()) {
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.NODE_IS_EXPIRED, node.name());
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, MessageCode.NODE_IS_EXPIRED, node.name());
         }
         if (!node.isActive()) {
             MessageCode code =
                     node.isPending() ? MessageCode.RENEWAL_OF_PENDING_NODE : MessageCode.RENEWAL_OF_QUARANTINED_NODE;
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, code, node.name());
         }
         tx.updateNode(node.withState(NodeState.ACTIVE, tx.time, MessageCode.RENEWED.with(), null, tx.actor));
         return accepted(node.id());
@@ -178,19 +183,20 @@ public final class NodeCommandHandler {
             return nodeNotFound(command.device());
         }
         if (!device.isDevice()) {
-            return rejected(device.id(), Reason.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
+            return rejected(device.id(), ProblemType.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
         }
         if (device.owner() != null && device.owner().expires() != null) {
-            return rejected(device.id(), Reason.INVALID, MessageCode.DEVICE_HAS_SIGN_IN, device.name(), device.name());
+            return rejected(
+                    device.id(), ProblemType.INVALID, MessageCode.DEVICE_HAS_SIGN_IN, device.name(), device.name());
         }
         Instant previous = device.expires();
         if (previous != null && !previous.isAfter(tx.time)) {
             // The leader may already have submitted the removal.
-            return rejected(device.id(), Reason.NODE_WRONG_STATE, MessageCode.DEVICE_EXPIRED, device.name());
+            return rejected(device.id(), ProblemType.NODE_WRONG_STATE, MessageCode.DEVICE_EXPIRED, device.name());
         }
         Message error = DeviceHandler.validateTtl(command.ttl());
         if (error != null) {
-            return rejected(device.id(), Reason.INVALID, error);
+            return rejected(device.id(), ProblemType.INVALID, error);
         }
         Instant expires = command.ttl() == null ? null : tx.time.plus(command.ttl());
         tx.updateNode(device.withExpiry(expires));
@@ -216,7 +222,7 @@ public final class NodeCommandHandler {
             if (reservedAddress != null) {
                 return rejected(
                         node.id(),
-                        Reason.ADDRESS_TAKEN,
+                        ProblemType.ADDRESS_TAKEN,
                         MessageCode.RENAME_BLOCKED_BY_RESERVATION,
                         reservedAddress,
                         name,
@@ -228,7 +234,8 @@ public final class NodeCommandHandler {
             if (ownAddress != null) {
                 if (node.isSelfNamed()) {
                     // The reservation may be meant for another node, so this one must not take it along.
-                    return rejected(node.id(), Reason.NODE_WRONG_STATE, NodeName.unapprovedError(List.of(oldName)));
+                    return rejected(
+                            node.id(), ProblemType.NODE_WRONG_STATE, NodeName.unapprovedError(List.of(oldName)));
                 }
                 tx.addresses = tx.addresses.unreserve(ownAddress).reserve(ownAddress, name, tx.time);
             }
@@ -240,7 +247,7 @@ public final class NodeCommandHandler {
 
     public static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
-            return rejected(node, Reason.INVALID, MessageCode.NAME_LOOKS_LIKE_ID, name);
+            return rejected(node, ProblemType.INVALID, MessageCode.NAME_LOOKS_LIKE_ID, name);
         }
         CommandHandlerResult reserved =
                 name.text().equals(node.text()) ? null : NameGuard.validateNotReserved(node, name);
@@ -248,19 +255,19 @@ public final class NodeCommandHandler {
             return reserved;
         }
         if (name.equals(GatewaySettings.RESERVED_NAME)) {
-            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_RESERVED_FOR_GATEWAYS, name);
+            return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_RESERVED_FOR_GATEWAYS, name);
         }
         if (DnsHandler.hasRecord(tx, name)) {
-            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
+            return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
         }
         if (ServiceHandler.serviceTags(tx).containsKey(name)) {
-            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name);
+            return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name);
         }
         NodeId owner = tx.ownerOf(name);
         if (owner == null || owner.equals(node)) {
             return null;
         }
-        return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name);
+        return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name);
     }
 
     static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
@@ -270,7 +277,7 @@ public final class NodeCommandHandler {
         }
         Message error = TokenHandler.validate(command.tags());
         if (error != null) {
-            return rejected(node.id(), Reason.INVALID, error);
+            return rejected(node.id(), ProblemType.INVALID, error);
         }
         setTags(tx, node, command.tags());
         return accepted(node.id());
@@ -292,10 +299,10 @@ public final class NodeCommandHandler {
         Message error = TokenHandler.validate(tags);
         error = error == null ? TokenHandler.validateGrant(command.duration(), command.reason()) : error;
         if (error != null) {
-            return rejected(node.id(), Reason.INVALID, error);
+            return rejected(node.id(), ProblemType.INVALID, error);
         }
         if (node.tags().contains(tag) && tx.access.findGrant(node.id(), tag).isEmpty()) {
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.TAG_IS_PERMANENT, node.name(), tag);
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, MessageCode.TAG_IS_PERMANENT, node.name(), tag);
         }
         var grant = new TagGrant(
                 node.id(), tag, tx.time.plus(command.duration()), UserHandler.provenanceOfActor(tx, command.reason()));
@@ -311,7 +318,7 @@ public final class NodeCommandHandler {
     static CommandHandlerResult expireTag(StateTransaction tx, ExpireTag command) {
         TagGrant grant = tx.access.findGrant(command.node(), command.tag()).orElse(null);
         if (grant == null || tx.time.isBefore(grant.expires())) {
-            return rejected(command.node(), Reason.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
+            return rejected(command.node(), ProblemType.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
         }
         Node node = Objects.requireNonNull(tx.nodes().get(grant.node()));
         removeTag(tx, node.id(), grant.tag());
@@ -337,11 +344,11 @@ public final class NodeCommandHandler {
     }
 
     static CommandHandlerResult lastManagerRejection(NodeId node, MessageCode code) {
-        return rejected(node, Reason.LAST_MANAGER, code);
+        return rejected(node, ProblemType.LAST_MANAGER, code);
     }
 
     public static CommandHandlerResult reasonTooLong(NodeId node) {
-        return rejected(node, Reason.INVALID, MessageCode.REASON_TOO_LONG, ClusterLimits.MAX_REASON_LENGTH);
+        return rejected(node, ProblemType.INVALID, MessageCode.REASON_TOO_LONG, ClusterLimits.MAX_REASON_LENGTH);
     }
 
     /** Measures the stored form of a reason, because its text can differ between the releases that apply one log. */

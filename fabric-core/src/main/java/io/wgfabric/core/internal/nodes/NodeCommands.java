@@ -12,9 +12,9 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
@@ -27,35 +27,30 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for the lifecycle of nodes. */
 public final class NodeCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "join-node/1",
                     JoinNode.class,
                     c -> new PermissionRequirement(c.node(), null, false, true),
                     (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
-define("update-node/1", UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
-define("remove-node/1", RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
-define(
+            define("update-node/1", UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
+            define("remove-node/1", RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
+            define(
                     "quarantine-node/1",
                     QuarantineNode.class,
                     c -> operators(c.node()),
                     NodeQuarantineHandler::quarantine),
-define("end-quarantine/1", EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
-define("release-node/1", ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
-define("approve-node/1", ApproveNode.class, c -> operators(c.node()), NodeCommandHandler::approve),
-define("renew-node/1", RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
-define("rename-node/1", RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
-define("tag-node/1", TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
-define("grant-tag/1", GrantTag.class, c -> operators(c.node()), NodeCommandHandler::grantTag),
-define(
-                    "expire-tag/1",
-                    ExpireTag.class,
-                    c -> system(c.node()),
-                    NodeCommandHandler::expireTag),
-define("set-ipv6/1", SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6));
+            define("end-quarantine/1", EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
+            define("release-node/1", ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
+            define("approve-node/1", ApproveNode.class, c -> operators(c.node()), NodeCommandHandler::approve),
+            define("renew-node/1", RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
+            define("rename-node/1", RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
+            define("tag-node/1", TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
+            define("grant-tag/1", GrantTag.class, c -> operators(c.node()), NodeCommandHandler::grantTag),
+            define("expire-tag/1", ExpireTag.class, c -> system(c.node()), NodeCommandHandler::expireTag),
+            define("set-ipv6/1", SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6));
 
-private NodeCommands() {}
-
+    private NodeCommands() {}
 
     /**
      * Adds a node to the cluster. It atomically consumes one use of the token, allocates addresses and registers the
@@ -84,7 +79,6 @@ private NodeCommands() {}
         }
     }
 
-
     /** Updates the endpoints of a node and, for a manager, its service addresses. */
     public record UpdateNode(
             NodeId node, NodeEndpoints endpoints, @Nullable ManagerEndpoints services) implements Command {
@@ -93,7 +87,6 @@ private NodeCommands() {}
             Objects.requireNonNull(endpoints);
         }
     }
-
 
     /**
      * Permanently removes a node, at its own or an operator's request. Rejected for the last active manager.
@@ -111,7 +104,6 @@ private NodeCommands() {}
             this(node, Message.text(reason));
         }
     }
-
 
     /**
      * Quarantines a node, which removes it from every other node's WireGuard configuration. Replaces an existing
@@ -134,7 +126,6 @@ private NodeCommands() {}
         }
     }
 
-
     /**
      * Restores a node's network access after a time-limited block (quarantine). Rejected if {@code until} is in the
      * future or no longer the expiry time.
@@ -146,13 +137,11 @@ private NodeCommands() {}
         }
     }
 
-
     public record ReleaseNode(NodeId node) implements Command {
         public ReleaseNode {
             Objects.requireNonNull(node);
         }
     }
-
 
     /**
      * Approves a node and its name. A pending node is added to the mesh. Policies, reservations and DNS records can refer
@@ -164,7 +153,6 @@ private NodeCommands() {}
         }
     }
 
-
     /**
      * Allows a node to renew a long-expired certificate. Normal renewal would reject it. The certificate is treated as
      * if it had just expired. The node keeps its name, addresses and keys.
@@ -175,7 +163,6 @@ private NodeCommands() {}
         }
     }
 
-
     /** Renames a node and moves its address reservations to the new name, which counts as approved. */
     public record RenameNode(NodeId node, NodeName name) implements Command {
         public RenameNode {
@@ -183,7 +170,6 @@ private NodeCommands() {}
             Objects.requireNonNull(name);
         }
     }
-
 
     /**
      * Replaces the tags of a node.
@@ -203,7 +189,6 @@ private NodeCommands() {}
         }
     }
 
-
     /** Gives a node a tag for a limited time, or replaces the expiry of such a tag. */
     public record GrantTag(NodeId node, String tag, Duration duration, String reason) implements Command {
         public GrantTag {
@@ -214,7 +199,6 @@ private NodeCommands() {}
         }
     }
 
-
     /** Removes a temporary tag. Rejected unless it has expired. */
     public record ExpireTag(NodeId node, String tag) implements Command {
         public ExpireTag {
@@ -222,7 +206,6 @@ private NodeCommands() {}
             Objects.requireNonNull(tag);
         }
     }
-
 
     /** Records whether IPv6 is enabled on a node's host. The node keeps its IPv6 address either way. */
     public record SetIpv6(NodeId node, boolean enabled) implements Command {

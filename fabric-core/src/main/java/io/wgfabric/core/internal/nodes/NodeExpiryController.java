@@ -4,8 +4,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.command.CommandSubmitter;
 import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
 import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
@@ -78,9 +78,7 @@ public final class NodeExpiryController {
         if (owner != null && owner.expires() != null && node.isActive() && isDue(view, node, owner.expires())) {
             pending.put(
                     node.id(),
-                    submitter.submit(
-                            "sign-in:" + node.id() + ":" + view.revision(),
-                            new ExpireSignIn(node.id())));
+                    submitter.submit("sign-in:" + node.id() + ":" + view.revision(), new ExpireSignIn(node.id())));
         }
         Instant expires = node.expires();
         // A device can choose its lifetime, which must not end a quarantine.

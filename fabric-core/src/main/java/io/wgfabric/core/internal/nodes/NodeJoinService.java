@@ -1,24 +1,24 @@
 package io.wgfabric.core.internal.nodes;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.configs.NetmapPublisher;
@@ -36,8 +36,8 @@ import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,9 +59,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeJoinService {
     private static final Logger LOGGER = System.getLogger(NodeJoinService.class.getName());
-
-    /** The source address that the audit log shows for a join from within this process. */
-    private static final String LOCAL_ADDRESS = "127.0.0.1";
 
     /** How long a join waits for the lease of its predecessor to run out. An agent retries a join for 90 s. */
     private static final Duration MAX_NAME_WAIT = Duration.ofMinutes(1);
@@ -140,14 +137,19 @@ public final class NodeJoinService {
 
     /** Admits a plain WireGuard node for the embedding application. It gets no certificate, because it calls no API. */
     CompletionStage<NodeId> joinPlain(
-            RequestId request, String tokenText, NodeName name, NodePublicKeys keys, NodeEndpoints endpoints) {
-        return CompletableFuture.supplyAsync(() -> verifyToken(tokenText, LOCAL_ADDRESS), fabric.workers())
+            RequestId request,
+            String remoteAddress,
+            String tokenText,
+            NodeName name,
+            NodePublicKeys keys,
+            NodeEndpoints endpoints) {
+        return CompletableFuture.supplyAsync(() -> verifyToken(tokenText, remoteAddress), fabric.workers())
                 .thenComposeAsync(
                         token -> {
                             NodeId node = DeterministicIdGenerator.node(
                                     keyring.cluster(), token.id().text(), request);
                             var command = new JoinNode(token.id(), node, NodeRole.PEER, name, keys, endpoints, null);
-                            Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), LOCAL_ADDRESS);
+                            Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
                             return admit(actor, request, command, () -> submit(actor, request, command))
                                     .thenApply(joinedAt -> node);
                         },
@@ -234,8 +236,8 @@ public final class NodeJoinService {
         RemoveNode remove = new RemoveNode(predecessor, MessageCode.EPHEMERAL_NODE_REPLACED.with());
         return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
             boolean failsAnyway = dryRun instanceof CommandOutcome.Rejected rejected
-                    && rejected.rejection().reason() != Reason.NAME_TAKEN
-                    && rejected.rejection().reason() != Reason.POOL_EXHAUSTED;
+                    && rejected.rejection().reason() != ProblemType.NAME_TAKEN
+                    && rejected.rejection().reason() != ProblemType.POOL_EXHAUSTED;
             return isRetry(command) || failsAnyway
                     ? CompletableFuture.completedFuture(null)
                     : fabric.submit(Actor.system("admission"), request, remove).thenApply(outcome -> null);
@@ -283,9 +285,9 @@ public final class NodeJoinService {
     }
 
     private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
-        rejections.record("join", Reason.INVALID, remoteAddress);
-        return CompletableFuture.failedFuture(
-                new CommandRejectedException(new CommandRejection(Reason.INVALID, String.valueOf(e.getMessage()))));
+        rejections.record("join", ProblemType.INVALID, remoteAddress);
+        return CompletableFuture.failedFuture(new CommandRejectedException(
+                new CommandRejection(ProblemType.INVALID, String.valueOf(e.getMessage()))));
     }
 
     private JoinResponse buildResponse(FabricStateView view, NodeId id, Revision minRevision, Bytes certificate) {
@@ -318,7 +320,7 @@ public final class NodeJoinService {
 
     private static CommandRejectedException excludedAfterJoin() {
         return new CommandRejectedException(new CommandRejection(
-                Reason.NODE_UNKNOWN,
+                ProblemType.NODE_UNKNOWN,
                 "this node was removed or quarantined after it joined; contact the cluster operator"));
     }
 }

@@ -3,14 +3,14 @@ package io.wgfabric.core.internal.nodes;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.node.NodeState;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
@@ -43,17 +43,18 @@ public final class NodeQuarantineHandler {
                         || period.compareTo(ClusterLimits.MAX_QUARANTINE_DURATION) > 0)) {
             return rejected(
                     node.id(),
-                    Reason.INVALID,
+                    ProblemType.INVALID,
                     MessageCode.QUARANTINE_DURATION_INVALID,
                     ClusterLimits.MAX_QUARANTINE_DURATION.toDays());
         }
         if (node.isPending()) {
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.QUARANTINE_OF_PENDING_NODE, node.name());
+            return rejected(
+                    node.id(), ProblemType.NODE_WRONG_STATE, MessageCode.QUARANTINE_OF_PENDING_NODE, node.name());
         }
         if (node.isQuarantined() && node.status().until() == null) {
             return rejected(
                     node.id(),
-                    Reason.NODE_WRONG_STATE,
+                    ProblemType.NODE_WRONG_STATE,
                     MessageCode.NODE_ALREADY_QUARANTINED,
                     node.name(),
                     node.status().reason());
@@ -109,7 +110,7 @@ public final class NodeQuarantineHandler {
         if (!node.isQuarantined()) {
             MessageCode code =
                     node.isPending() ? MessageCode.RELEASE_OF_PENDING_NODE : MessageCode.NODE_NOT_QUARANTINED;
-            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
+            return rejected(node.id(), ProblemType.NODE_WRONG_STATE, code, node.name());
         }
         if (node.isSelfNamed() && NameGuard.isProtected(tx, node.name())) {
             // The node was quarantined while it was pending, and its name still needs approval.
@@ -131,7 +132,7 @@ public final class NodeQuarantineHandler {
                 || tx.time.isBefore(command.until())) {
             return rejected(
                     node.id(),
-                    Reason.NODE_WRONG_STATE,
+                    ProblemType.NODE_WRONG_STATE,
                     MessageCode.QUARANTINE_NOT_EXPIRED,
                     node.name(),
                     command.until());

@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.policy;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
@@ -31,7 +31,7 @@ public final class AccessPolicyHandler {
         if (policy != null) {
             Optional<Message> error = policy.inputError();
             if (error.isPresent()) {
-                return rejected(SUBJECT, Reason.INVALID, error.get());
+                return rejected(SUBJECT, ProblemType.INVALID, error.get());
             }
         }
         CommandHandlerResult result = store(tx, policy, command.text());
@@ -41,11 +41,12 @@ public final class AccessPolicyHandler {
     }
 
     /** Adds a version to the policy history and makes it the active one. */
-    public static CommandHandlerResult store(StateTransaction tx, @Nullable AccessPolicy policy, @Nullable String text) {
+    public static CommandHandlerResult store(
+            StateTransaction tx, @Nullable AccessPolicy policy, @Nullable String text) {
         Cluster cluster = tx.requireCluster();
         Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
-            return rejected(SUBJECT, Reason.INVALID, error.get());
+            return rejected(SUBJECT, ProblemType.INVALID, error.get());
         }
         CommandHandlerResult unapproved = policy == null ? null : NameGuard.validateReferences(tx, SUBJECT, policy);
         if (unapproved != null) {
@@ -57,7 +58,7 @@ public final class AccessPolicyHandler {
         if (versions.size() > ClusterLimits.MAX_POLICY_VERSIONS) {
             versions.remove(0);
         }
-        tx.cluster = cluster.withPolicies(List.copyOf(versions));
+        tx.cluster = cluster.withPolicyVersions(List.copyOf(versions));
         tx.events.add(new Event.PolicySet(number));
         Object summary = policy == null
                 ? MessageCode.POLICY_ABSENT.with()

@@ -11,11 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for the access policy. */
 public final class PolicyCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define("set-policy/1", SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set));
+    public static final List<CommandDefinition<?>> DEFINITIONS =
+            List.of(define("set-policy/1", SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set));
 
-private PolicyCommands() {}
-
+    private PolicyCommands() {}
 
     /**
      * Replaces the access policy. A null policy allows all traffic between nodes.

@@ -5,8 +5,8 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
@@ -93,22 +93,18 @@ public final class PolicyEvaluator {
             String failed = "test " + number + " failed: " + test.from();
             List<TrafficSourceOrDestination> from = resolve(test.from());
             List<TrafficSourceOrDestination> to = resolve(test.to());
-            for (PortRange ports : orEmpty(test.allow())) {
+            for (PortRange ports : test.allow()) {
                 if (!isAllowed(from, to, ports, true)) {
                     failures.add(failed + " cannot reach " + test.to() + " on " + ports);
                 }
             }
-            for (PortRange ports : orEmpty(test.deny())) {
+            for (PortRange ports : test.deny()) {
                 if (isAllowed(from, to, ports, false)) {
                     failures.add(failed + " can reach " + test.to() + " on " + ports);
                 }
             }
         }
         return failures;
-    }
-
-    private static List<PortRange> orEmpty(@Nullable List<PortRange> ports) {
-        return ports == null ? List.of() : ports;
     }
 
     /** Returns the nodes or subnets that an ACL selector matches. A selector without a match yields a placeholder. */
@@ -145,7 +141,7 @@ public final class PolicyEvaluator {
             PortRange ports,
             boolean requireAll) {
         List<AccessRule> relevantRules = rules.stream()
-                .filter(rule -> orAll(rule.ports()).stream().anyMatch(ports::overlaps))
+                .filter(rule -> orAll(rule.ports().orElse(null)).stream().anyMatch(ports::overlaps))
                 .toList();
         Set<BitSet> sources = distinctMatches(relevantRules, from, true);
         Set<BitSet> targets = distinctMatches(relevantRules, to, false);
@@ -225,7 +221,7 @@ public final class PolicyEvaluator {
         both.and(targetRules);
         return both.stream()
                 .boxed()
-                .flatMap(i -> orAll(rules.get(i).ports()).stream())
+                .flatMap(i -> orAll(rules.get(i).ports().orElse(null)).stream())
                 .distinct()
                 .toList();
     }

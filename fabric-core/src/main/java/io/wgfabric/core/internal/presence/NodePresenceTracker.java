@@ -3,15 +3,15 @@ package io.wgfabric.core.internal.presence;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.PresenceGossip.HeartbeatEntry;
 import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
 import io.wgfabric.protocol.internal.wire.DeviceStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.Lease;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -117,7 +117,8 @@ public final class NodePresenceTracker {
             }
             // Truncating the times rather than their difference keeps rounding errors from adding up.
             TrafficStats traffic = reported.after(time.getEpochSecond() - at.getEpochSecond());
-            return heartbeat.toBuilder()
+            return heartbeat
+                    .with()
                     .traffic(traffic)
                     .peers(traffic.oldestHandshakeSeconds() == null ? 0 : heartbeat.peers())
                     .build();

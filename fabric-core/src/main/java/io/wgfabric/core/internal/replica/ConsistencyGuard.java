@@ -3,8 +3,8 @@ package io.wgfabric.core.internal.replica;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.state.FabricState;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,6 @@ final class ConsistencyGuard {
     private static final Logger LOGGER = System.getLogger(ConsistencyGuard.class.getName());
 
     private final DivergenceDetector detector;
-    private final Runnable onSuspended;
     private final Consumer<ReplicaDivergedException> onDiverged;
 
     /** The reason why the replica's state cannot be trusted, or null. */
@@ -25,9 +24,8 @@ final class ConsistencyGuard {
 
     private boolean diverged;
 
-    ConsistencyGuard(DivergenceDetector detector, Runnable onSuspended, Consumer<ReplicaDivergedException> onDiverged) {
+    ConsistencyGuard(DivergenceDetector detector, Consumer<ReplicaDivergedException> onDiverged) {
         this.detector = detector;
-        this.onSuspended = onSuspended;
         this.onDiverged = onDiverged;
     }
 
@@ -85,7 +83,6 @@ final class ConsistencyGuard {
                 + " (see docs/runbook/backup-and-recovery.md)";
         if (wasServing) {
             LOGGER.log(Level.ERROR, "Not serving: " + inconsistency);
-            onSuspended.run();
         }
     }
 

@@ -3,8 +3,8 @@ package io.wgfabric.core.internal.replica;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 

@@ -1,17 +1,13 @@
 package io.wgfabric.core.internal.replica;
 
-import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.EventBatch;
-import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Authorizer;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.core.internal.audit.ChangeFeed;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -30,8 +26,8 @@ import io.wgfabric.core.internal.state.FabricStateMachine;
 import io.wgfabric.core.internal.state.IdempotencyTable;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -97,9 +93,6 @@ public final class FabricStateReplica implements StateReplica {
     private final ThreadPoolExecutor workers;
     private final BatchingExecutor batchingExecutor;
 
-    /** The pending {@link #changesAfter} calls. */
-    private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
-
     /** The pending {@link #awaitStatus} calls. */
     private final Set<Runnable> statusWaiters = ConcurrentHashMap.newKeySet();
 
@@ -110,14 +103,13 @@ public final class FabricStateReplica implements StateReplica {
     private volatile @Nullable FabricState checkpoint;
     private volatile @Nullable Throwable haltCause;
     private volatile @Nullable Authorizer authorizer;
-    private volatile boolean closed;
     private final List<BiConsumer<String, byte[]>> datagramListeners = new CopyOnWriteArrayList<>();
 
     private FabricStateReplica(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         this.log = log;
         this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
         this.divergenceDetector = new DivergenceDetector(log::broadcast);
-        this.consistency = new ConsistencyGuard(divergenceDetector, this::wakeChangeWaiters, this::haltDiverged);
+        this.consistency = new ConsistencyGuard(divergenceDetector, this::haltDiverged);
         this.supportedLevel = supportedLevel;
         notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -222,7 +214,6 @@ public final class FabricStateReplica implements StateReplica {
 
     private void haltDiverged(ReplicaDivergedException cause) {
         halt(cause);
-        wakeChangeWaiters();
         log.close();
     }
 
@@ -238,8 +229,8 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     /**
-     * Fails unless this replica {@linkplain #isConsistent is consistent}. Commands, linearizable reads and
-     * {@link #changesAfter} check this themselves; {@link #view} does not, so that the state can still be inspected.
+     * Fails unless this replica {@linkplain #isConsistent is consistent}. Commands and linearizable reads
+     * check this themselves; {@link #view} does not, so that the state can still be inspected.
      *
      * @throws ReplicatedLogException with the conflicting members and the remedy
      */
@@ -332,7 +323,7 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     private CompletionStage<CommandOutcome> denied(String message) {
-        CommandRejection rejection = new CommandRejection(Reason.NOT_ALLOWED, message);
+        CommandRejection rejection = new CommandRejection(ProblemType.NOT_ALLOWED, message);
         return CompletableFuture.completedFuture(new CommandOutcome.Rejected(state.revision(), rejection));
     }
 
@@ -395,8 +386,7 @@ public final class FabricStateReplica implements StateReplica {
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
         // The first command of an epoch comes from the only voter, which may not yet know that its clock is a majority.
-        boolean startsEpoch = command instanceof BootstrapCluster
-                || command instanceof RecoverCluster;
+        boolean startsEpoch = command instanceof BootstrapCluster || command instanceof RecoverCluster;
         Instant fallback = startsEpoch ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
         Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
         return StateCodec.encode(
@@ -462,12 +452,13 @@ public final class FabricStateReplica implements StateReplica {
     /** Returns the exception for a reused request ID. The ID's first use was for a different kind of request. */
     public static CommandRejectedException requestIdReused() {
         return new CommandRejectedException(new CommandRejection(
-                Reason.REQUEST_ID_REUSED, "request ID was already used for a different request; use a new one"));
+                ProblemType.REQUEST_ID_REUSED,
+                "this idempotency key was already used for a different request; use a new one"));
     }
 
     private static boolean isReused(CommandOutcome outcome) {
         return outcome instanceof CommandOutcome.Rejected rejected
-                && rejected.rejection().reason() == Reason.REQUEST_ID_REUSED;
+                && rejected.rejection().reason() == ProblemType.REQUEST_ID_REUSED;
     }
 
     private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
@@ -493,27 +484,6 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     @Override
-    public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
-        CompletableFuture<EventBatch> changes = new CompletableFuture<>();
-        Runnable poll = () -> {
-            try {
-                requireConsistent();
-            } catch (ReplicatedLogException e) {
-                changes.completeExceptionally(e);
-                return;
-            }
-            ChangeFeed.after(state, cursor).ifPresent(changes::complete);
-            if (closed) {
-                changes.completeExceptionally(new UnavailableException("fabric is closed", false, null));
-            }
-        };
-        changeWaiters.add(poll);
-        var unused = changes.whenComplete((ignored, failure) -> changeWaiters.remove(poll));
-        workers.execute(poll);
-        return changes;
-    }
-
-    @Override
     public Subscription watch(Consumer<FabricStateView> listener) {
         watchers.add(listener);
         return () -> watchers.remove(listener);
@@ -534,23 +504,14 @@ public final class FabricStateReplica implements StateReplica {
         stopReason.complete("fabric is closed");
         log.close();
         notifier.shutdownNow();
-        closed = true;
-        wakeChangeWaiters();
         workers.shutdown();
-    }
-
-    private void wakeChangeWaiters() {
-        changeWaiters.forEach(workers::execute);
     }
 
     /** Notifies watchers of a change. Notifications run one at a time and deliver the latest state. */
     private void notifyWatchers() {
-        if (!(watchers.isEmpty() && changeWaiters.isEmpty())
-                && notifying.compareAndSet(false, true)
-                && !notifier.isShutdown()) {
+        if (!watchers.isEmpty() && notifying.compareAndSet(false, true) && !notifier.isShutdown()) {
             notifier.execute(() -> {
                 notifying.set(false);
-                wakeChangeWaiters();
                 notifyEach(watchers, view());
             });
         }

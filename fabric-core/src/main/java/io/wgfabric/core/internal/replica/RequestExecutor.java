@@ -1,22 +1,21 @@
 package io.wgfabric.core.internal.replica;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.command.Command;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Runs reads and writes with the consistency and error model that {@link EmbeddedFabric} documents. Thread-safe. */
+/** Runs reads and writes for the services. A read is linearizable. Thread-safe. */
 public final class RequestExecutor {
     private final FabricStateReplica fabric;
     private final CompletableFuture<String> stopReason;
@@ -63,11 +62,6 @@ public final class RequestExecutor {
         return result;
     }
 
-    /** Calls the listener on a worker thread once the replica has stopped. By then, all new requests fail. */
-    public void onStop(Consumer<String> listener) {
-        var unused = stopReason.thenAcceptAsync(listener, fabric.workers());
-    }
-
     /** Throws {@link UnavailableException} if the replica is closed or has halted. */
     public void requireRunning() {
         if (stopReason.isDone()) {
@@ -81,7 +75,7 @@ public final class RequestExecutor {
                 : failure;
     }
 
-    public static CommandRejectedException rejection(CommandRejection.Reason reason, String message) {
+    public static CommandRejectedException rejection(ProblemType reason, String message) {
         return new CommandRejectedException(new CommandRejection(reason, message));
     }
 }

@@ -15,19 +15,18 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for subnet routes and hubs. */
 public final class RouteCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
-define("bypass-hub/1", BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
-define("advertise-routes/1", AdvertiseRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
-define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
+            define("bypass-hub/1", BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
+            define("advertise-routes/1", AdvertiseRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
+            define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
+            define(
                     "activate-router/1",
                     ActivateRouter.class,
                     c -> system(c.node()),
                     SubnetRoutingHandler::activateRouter));
 
-private RouteCommands() {}
-
+    private RouteCommands() {}
 
     /**
      * Sets whether a node is a hub, which forwards traffic between other nodes. A node without a reachable endpoint
@@ -39,14 +38,12 @@ private RouteCommands() {}
         }
     }
 
-
     /** A command that takes a hub node out of service or puts it back. Other hubs carry the traffic meanwhile. */
     public record BypassHub(NodeId node, boolean bypassed) implements Command {
         public BypassHub {
             Objects.requireNonNull(node);
         }
     }
-
 
     /** Sets the subnet routes that a node advertises. A route carries no traffic until it is approved. */
     public record AdvertiseRoutes(NodeId node, List<Prefix> routes) implements Command {
@@ -55,7 +52,6 @@ private RouteCommands() {}
             routes = List.copyOf(routes);
         }
     }
-
 
     /**
      * Sets which of a node's advertised subnet routes are approved. Other nodes send traffic for those subnets through
@@ -83,7 +79,6 @@ private RouteCommands() {}
             this(node, routes, false);
         }
     }
-
 
     /** Makes a standby router the active router for a subnet. Only the system actor submits this command. */
     public record ActivateRouter(NodeId node, Prefix route) implements Command {

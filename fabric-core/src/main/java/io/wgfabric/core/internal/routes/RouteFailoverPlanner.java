@@ -1,15 +1,15 @@
 package io.wgfabric.core.internal.routes;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
-import io.wgfabric.core.internal.presence.NodePresenceTracker.DeviceSession;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.presence.NodePresenceTracker.DeviceSession;
 import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
 import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
 import io.wgfabric.protocol.internal.wire.Heartbeat;

@@ -2,13 +2,13 @@ package io.wgfabric.core.internal.routes;
 
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.PermissionChecker;
@@ -34,14 +34,14 @@ final class SubnetRouteChecker {
         }
         if (!AddressRanges.isPrivate(route)
                 && route.length() < (route.isV4() ? MIN_PUBLIC_LENGTH_V4 : MIN_PUBLIC_LENGTH_V6)) {
-            return rejected(router.id(), Reason.INVALID, MessageCode.ROUTE_DIVERTS_INTERNET, route);
+            return rejected(router.id(), ProblemType.INVALID, MessageCode.ROUTE_DIVERTS_INTERNET, route);
         }
         return Stream.concat(
                         AddressRanges.NON_ROUTABLE.stream().filter(route::overlaps),
                         AddressRanges.METADATA.stream().filter(range -> range.contains(route)))
                 .findFirst()
-                .map(range ->
-                        rejected(router.id(), Reason.INVALID, MessageCode.ROUTE_OVERLAPS_LOCAL_RANGE, route, range))
+                .map(range -> rejected(
+                        router.id(), ProblemType.INVALID, MessageCode.ROUTE_OVERLAPS_LOCAL_RANGE, route, range))
                 .orElse(null);
     }
 
@@ -54,7 +54,7 @@ final class SubnetRouteChecker {
         Message destination = protectedDestination(tx, router, route);
         return destination == null
                 ? null
-                : rejected(router.id(), Reason.NOT_ALLOWED, MessageCode.ROUTE_NEEDS_ADMIN, route, destination);
+                : rejected(router.id(), ProblemType.NOT_ALLOWED, MessageCode.ROUTE_NEEDS_ADMIN, route, destination);
     }
 
     private static boolean isExempt(Prefix route) {

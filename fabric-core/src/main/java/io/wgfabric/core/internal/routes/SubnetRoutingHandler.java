@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.routes;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
@@ -11,7 +11,7 @@ import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.nodes.NodeCommandHandler;
@@ -38,10 +38,10 @@ public final class SubnetRoutingHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.HUB_LACKS_ENDPOINT, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.HUB_LACKS_ENDPOINT, node.name());
         }
         if (command.hub() && !consentsToHubRole(tx, node, node.routing())) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.HUB_LACKS_CONSENT, node.name());
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.HUB_LACKS_CONSENT, node.name());
         }
         if (!command.hub() && isLastHub(tx, node)) {
             return lastHubRejection(node);
@@ -61,7 +61,7 @@ public final class SubnetRoutingHandler {
     }
 
     private static CommandHandlerResult lastHubRejection(Node node) {
-        return rejected(node.id(), Reason.INVALID, MessageCode.LAST_HUB, node.name());
+        return rejected(node.id(), ProblemType.INVALID, MessageCode.LAST_HUB, node.name());
     }
 
     /**
@@ -99,7 +99,7 @@ public final class SubnetRoutingHandler {
         }
         Message error = validateRoutes(tx, command.routes());
         if (error != null) {
-            return rejected(node.id(), Reason.INVALID, error);
+            return rejected(node.id(), ProblemType.INVALID, error);
         }
         for (Prefix network : command.routes()) {
             if (!node.routing().advertised().contains(network) && !pools(tx).contains(network)) {
@@ -152,7 +152,7 @@ public final class SubnetRoutingHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.routes()).size() < command.routes().size()) {
-            return rejected(node.id(), Reason.INVALID, MessageCode.ROUTE_DUPLICATED);
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.ROUTE_DUPLICATED);
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
@@ -160,7 +160,7 @@ public final class SubnetRoutingHandler {
                     ? MessageCode.DEVICE_AS_EXIT_NODE.with()
                     : validateRoutes(tx, command.routes());
             if (error != null) {
-                return rejected(node.id(), Reason.INVALID, error);
+                return rejected(node.id(), ProblemType.INVALID, error);
             }
             node = node.withRouting(node.routing().withAdvertised(command.routes()));
         }
@@ -168,12 +168,12 @@ public final class SubnetRoutingHandler {
         for (Prefix network : command.routes()) {
             if (pools(tx).contains(network)) {
                 return rejected(
-                        node.id(), Reason.INVALID, MessageCode.ROUTE_IS_POOL, network, node.name(), node.name());
+                        node.id(), ProblemType.INVALID, MessageCode.ROUTE_IS_POOL, network, node.name(), node.name());
             }
             if (!node.routing().advertised().contains(network)) {
                 return rejected(
                         node.id(),
-                        Reason.INVALID,
+                        ProblemType.INVALID,
                         MessageCode.ROUTE_NOT_ADVERTISED,
                         node.name(),
                         network,
@@ -191,7 +191,7 @@ public final class SubnetRoutingHandler {
                 Message overlap =
                         command.sameSite() || other.id().equals(node.id()) ? null : checkOverlap(network, other);
                 if (overlap != null) {
-                    return rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
+                    return rejected(node.id(), ProblemType.ADDRESS_TAKEN, overlap);
                 }
                 if (other.routing().activeRoutes().contains(network)) {
                     standby.add(network);
@@ -225,8 +225,7 @@ public final class SubnetRoutingHandler {
                             && node.routing().approved().contains(network)
                             && !node.routing().activeRoutes().contains(network))
                     .findFirst()
-                    .ifPresent(
-                            standby -> activateRouter(tx, new ActivateRouter(standby.id(), network)));
+                    .ifPresent(standby -> activateRouter(tx, new ActivateRouter(standby.id(), network)));
         }
     }
 
@@ -237,7 +236,7 @@ public final class SubnetRoutingHandler {
                 || !node.isActive()
                 || network.length() == 0
                 || !node.routing().approved().contains(network)) {
-            return rejected(command.node(), Reason.NODE_WRONG_STATE, MessageCode.ROUTER_NOT_STANDBY, network);
+            return rejected(command.node(), ProblemType.NODE_WRONG_STATE, MessageCode.ROUTER_NOT_STANDBY, network);
         }
         for (Node router : tx.nodes().values()) {
             if (router.routing().approved().contains(network)) {

@@ -14,21 +14,16 @@ import java.util.Objects;
 
 /** The commands for services. */
 public final class ServiceCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define("set-service/1", SetService.class, c -> operators(c.name()), ServiceHandler::setService),
-define(
-                    "remove-service/1",
-                    RemoveService.class,
-                    c -> operators(c.name()),
-                    ServiceHandler::removeService),
-define(
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define("set-service/1", SetService.class, c -> operators(c.name()), ServiceHandler::setService),
+            define("remove-service/1", RemoveService.class, c -> operators(c.name()), ServiceHandler::removeService),
+            define(
                     "set-node-services/1",
                     SetNodeServices.class,
                     c -> system(c.node()),
                     ServiceHandler::setNodeServices));
 
-private ServiceCommands() {}
-
+    private ServiceCommands() {}
 
     /** Creates a service, or changes its tag. */
     public record SetService(NodeName name, String tag) implements Command {
@@ -38,14 +33,12 @@ private ServiceCommands() {}
         }
     }
 
-
     /** Removes a service. No node can choose its name afterwards. */
     public record RemoveService(NodeName name) implements Command {
         public RemoveService {
             Objects.requireNonNull(name);
         }
     }
-
 
     /** Lists a node as a replica of exactly these services, as far as it is eligible. */
     public record SetNodeServices(NodeId node, List<NodeName> services) implements Command {

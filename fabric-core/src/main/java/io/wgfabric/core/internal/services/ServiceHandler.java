@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.services;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
@@ -35,16 +35,17 @@ public final class ServiceHandler {
             return unavailable;
         }
         if (DnsHandler.hasRecord(tx, name)) {
-            return rejected(name, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
+            return rejected(name, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
         }
         Message error = TokenHandler.validate(Set.of(command.tag()));
         if (error != null) {
-            return rejected(name, Reason.INVALID, error);
+            return rejected(name, ProblemType.INVALID, error);
         }
         SortedMap<NodeName, String> services = new TreeMap<>(serviceTags(tx));
         services.put(name, command.tag());
         if (services.size() > ClusterLimits.MAX_SERVICES) {
-            return rejected(name, Reason.LIMIT_REACHED, MessageCode.SERVICE_LIMIT_REACHED, ClusterLimits.MAX_SERVICES);
+            return rejected(
+                    name, ProblemType.LIMIT_REACHED, MessageCode.SERVICE_LIMIT_REACHED, ClusterLimits.MAX_SERVICES);
         }
         storeServices(tx, services, name);
         return accepted(name);
@@ -55,7 +56,7 @@ public final class ServiceHandler {
         SortedMap<NodeName, String> services = new TreeMap<>(serviceTags(tx));
         String tag = services.remove(name);
         if (tag == null) {
-            return rejected(name, Reason.INVALID, MessageCode.SERVICE_NOT_FOUND, name);
+            return rejected(name, ProblemType.INVALID, MessageCode.SERVICE_NOT_FOUND, name);
         }
         storeServices(tx, services, name);
         tx.protectFormerName(name);

@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.command.Command;
 import java.time.Instant;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason null if the command was accepted
  */
 public record CommandHandlerResult(
-        String subject, Message message, @Nullable Reason reason) {
+        String subject, Message message, @Nullable ProblemType reason) {
 
     /** Accepts a command whose changes need no further explanation in the audit log. */
     public static CommandHandlerResult accepted(Object subject) {
@@ -28,11 +28,12 @@ public record CommandHandlerResult(
         return accepted(subject, code.with(arguments));
     }
 
-    public static CommandHandlerResult rejected(Object subject, Reason reason, Message message) {
+    public static CommandHandlerResult rejected(Object subject, ProblemType reason, Message message) {
         return new CommandHandlerResult(subject.toString(), message, reason);
     }
 
-    public static CommandHandlerResult rejected(Object subject, Reason reason, MessageCode code, Object... arguments) {
+    public static CommandHandlerResult rejected(
+            Object subject, ProblemType reason, MessageCode code, Object... arguments) {
         return rejected(subject, reason, code.with(arguments));
     }
 

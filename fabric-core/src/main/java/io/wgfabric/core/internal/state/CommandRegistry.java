@@ -1,36 +1,36 @@
 package io.wgfabric.core.internal.state;
 
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.internal.audit.AuditCommands;
 import io.wgfabric.core.internal.cluster.ClusterCommands;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands;
+import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.dns.DnsCommands;
 import io.wgfabric.core.internal.identity.IdentityCommands;
 import io.wgfabric.core.internal.ipam.IpamCommands;
 import io.wgfabric.core.internal.keys.KeyCommands;
 import io.wgfabric.core.internal.managers.ManagerCommands;
 import io.wgfabric.core.internal.mesh.MeshCommands;
+import io.wgfabric.core.internal.nodes.NodeCommands;
 import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
-import io.wgfabric.core.internal.nodes.NodeCommands;
 import io.wgfabric.core.internal.policy.PolicyCommands;
 import io.wgfabric.core.internal.routes.RouteCommands;
-import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.services.ServiceCommands;
+import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
-import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands;
-import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
 import io.wgfabric.core.internal.tokens.TokenCommands;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -44,23 +44,23 @@ import org.jspecify.annotations.Nullable;
 /** Finds the {@link CommandDefinition} of a command. Each feature defines its commands in its own package. */
 public final class CommandRegistry {
     private static final List<CommandDefinition<?>> DEFINITIONS = Stream.of(
-TokenCommands.DEFINITIONS,
-IpamCommands.DEFINITIONS,
-NodeCommands.DEFINITIONS,
-ManagerCommands.DEFINITIONS,
-ClusterCommands.DEFINITIONS,
-PolicyCommands.DEFINITIONS,
-TenantCommands.DEFINITIONS,
-DnsCommands.DEFINITIONS,
-ServiceCommands.DEFINITIONS,
-RouteCommands.DEFINITIONS,
-MeshCommands.DEFINITIONS,
-DeviceCommands.DEFINITIONS,
-KeyCommands.DEFINITIONS,
-AuditCommands.DEFINITIONS,
-IdentityCommands.DEFINITIONS)
-.flatMap(List::stream)
-.toList();
+                    TokenCommands.DEFINITIONS,
+                    IpamCommands.DEFINITIONS,
+                    NodeCommands.DEFINITIONS,
+                    ManagerCommands.DEFINITIONS,
+                    ClusterCommands.DEFINITIONS,
+                    PolicyCommands.DEFINITIONS,
+                    TenantCommands.DEFINITIONS,
+                    DnsCommands.DEFINITIONS,
+                    ServiceCommands.DEFINITIONS,
+                    RouteCommands.DEFINITIONS,
+                    MeshCommands.DEFINITIONS,
+                    DeviceCommands.DEFINITIONS,
+                    KeyCommands.DEFINITIONS,
+                    AuditCommands.DEFINITIONS,
+                    IdentityCommands.DEFINITIONS)
+            .flatMap(List::stream)
+            .toList();
 
     private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =
             DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::type, definition -> definition));

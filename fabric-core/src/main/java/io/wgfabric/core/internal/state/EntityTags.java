@@ -1,12 +1,13 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PolicyVersion;
+import io.wgfabric.api.internal.state.SettingFields;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
@@ -33,8 +34,7 @@ public final class EntityTags {
     }
 
     public static String of(MeshSettings settings) {
-        return digest(settings.topology().text() + " " + settings.rotateEvery() + " " + settings.relayMbps() + " "
-                + settings.mtu() + " " + settings.hasFlowLogs());
+        return digest(SettingFields.explicit(settings).toString());
     }
 
     /** Covers only the tags and approved routes, so that the node's own updates do not conflict with an operator's. */
@@ -77,6 +77,6 @@ public final class EntityTags {
             String subject, @Nullable String expected, String current, Message conflict) {
         return expected == null || expected.equals(current)
                 ? null
-                : CommandHandlerResult.rejected(subject, Reason.PRECONDITION_FAILED, conflict);
+                : CommandHandlerResult.rejected(subject, ProblemType.PRECONDITION_FAILED, conflict);
     }
 }

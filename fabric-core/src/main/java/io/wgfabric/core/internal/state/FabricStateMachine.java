@@ -1,13 +1,13 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.audit.StateDiff;
@@ -57,13 +57,13 @@ public final class FabricStateMachine {
         if (stored != null) {
             return stored.fingerprint().equals(fingerprint)
                     ? new ApplyResult(state, stored.outcome())
-                    : rejectWithoutRecording(state, Reason.REQUEST_ID_REUSED, MessageCode.REQUEST_ID_REUSED);
+                    : rejectWithoutRecording(state, ProblemType.REQUEST_ID_REUSED, MessageCode.REQUEST_ID_REUSED);
         }
         Instant time = later(envelope.time(), state.time());
         Instant uptime = later(envelope.uptime(), state.uptime());
         if (state.requests().isFull(uptime)) {
             // A retry must return the original outcome, so reject the command if its outcome cannot be stored.
-            return rejectWithoutRecording(state, Reason.TOO_MANY_REQUESTS, MessageCode.TOO_MANY_REQUESTS);
+            return rejectWithoutRecording(state, ProblemType.TOO_MANY_REQUESTS, MessageCode.TOO_MANY_REQUESTS);
         }
         StateTransaction tx = new StateTransaction(state, state.revision().next(), time, envelope.actor());
         CommandHandlerResult result = PermissionChecker.check(tx, envelope.actor(), envelope.command());
@@ -73,7 +73,9 @@ public final class FabricStateMachine {
         if (!result.isRejected()) {
             Message error = TenantIsolationChecker.check(state, tx, envelope.command());
             error = error == null ? DeviceHandler.checkGatewayChange(state, tx, envelope.command()) : error;
-            result = error == null ? result : CommandHandlerResult.rejected(result.subject(), Reason.INVALID, error);
+            result = error == null
+                    ? result
+                    : CommandHandlerResult.rejected(result.subject(), ProblemType.INVALID, error);
         }
         Message message = result.message();
         CommandRejection rejection = result.reason() == null ? null : new CommandRejection(result.reason(), message);
@@ -122,9 +124,7 @@ public final class FabricStateMachine {
         if (rejection != null) {
             return rejection.reason().slug();
         }
-        return command instanceof RecordRejection counted
-                ? counted.reason().slug()
-                : "accepted";
+        return command instanceof RecordRejection counted ? counted.reason().slug() : "accepted";
     }
 
     /** Returns whether a command belongs in the separate audit log for routine operations. */
@@ -155,7 +155,7 @@ public final class FabricStateMachine {
         return a.isAfter(b) ? a : b;
     }
 
-    private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, MessageCode code) {
+    private static ApplyResult rejectWithoutRecording(FabricState state, ProblemType reason, MessageCode code) {
         CommandRejection rejection = new CommandRejection(reason, code.with());
         return new ApplyResult(state, new CommandOutcome.Rejected(state.revision(), rejection));
     }

@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.state;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import java.time.Instant;
 import java.util.Map;

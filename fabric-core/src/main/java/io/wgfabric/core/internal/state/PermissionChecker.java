@@ -3,17 +3,17 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
@@ -112,7 +112,7 @@ public final class PermissionChecker {
                 admitsManager(tx, command) ? baseRequirement.requiringAdmin() : baseRequirement;
         boolean bootstrap = command instanceof BootstrapCluster;
         if (tx.cluster == null && !bootstrap) {
-            return rejected(requirement.subject(), Reason.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
+            return rejected(requirement.subject(), ProblemType.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
         }
         Operator credential = OperatorCredentialHandler.ofActor(tx);
         if (credential != null
@@ -120,7 +120,7 @@ public final class PermissionChecker {
                 && !staysWithinTags(tx, command, requirement.subject(), credential.tags())) {
             return rejected(
                     requirement.subject(),
-                    Reason.NOT_ALLOWED,
+                    ProblemType.NOT_ALLOWED,
                     MessageCode.CREDENTIAL_LIMITED_TO_TAGS,
                     credential.tags());
         }
@@ -130,7 +130,7 @@ public final class PermissionChecker {
             return levelRejection == null ? accepted(requirement.subject()) : levelRejection;
         }
         MessageCode code = admitsManager(tx, command) ? MessageCode.MANAGER_NEEDS_ADMIN : MessageCode.PERMISSION_DENIED;
-        return rejected(requirement.subject(), Reason.NOT_ALLOWED, code);
+        return rejected(requirement.subject(), ProblemType.NOT_ALLOWED, code);
     }
 
     /** Returns whether a user manages their own nodes, which needs no role. */

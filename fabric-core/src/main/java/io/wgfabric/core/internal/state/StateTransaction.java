@@ -1,9 +1,11 @@
 package io.wgfabric.core.internal.state;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
@@ -11,7 +13,6 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
@@ -19,7 +20,6 @@ import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.devices.DeviceHandler;

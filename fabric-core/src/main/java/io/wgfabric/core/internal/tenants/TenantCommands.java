@@ -10,11 +10,10 @@ import java.util.Objects;
 
 /** The commands for tenants. */
 public final class TenantCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define("add-tenant/1", AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add));
+    public static final List<CommandDefinition<?>> DEFINITIONS =
+            List.of(define("add-tenant/1", AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add));
 
-private TenantCommands() {}
-
+    private TenantCommands() {}
 
     /**
      * Creates an isolated group of nodes (a tenant). The group consists of the nodes with the given tag. The command

@@ -152,9 +152,7 @@ public final class TenantIsolationChecker {
             if (after.connectsTenants(rule) && !(before.rules.contains(rule) && before.connectsTenants(rule))) {
                 return MessageCode.RULE_CONNECTS_TENANTS.with(
                         tx.requireCluster().accessPolicy().orElseThrow().describeRule(after.rules.indexOf(rule)),
-                        command instanceof SetPolicy
-                                ? MessageCode.HINT_CONFIRM_MERGE
-                                : MessageCode.HINT_RESTRICT_RULE);
+                        command instanceof SetPolicy ? MessageCode.HINT_CONFIRM_MERGE : MessageCode.HINT_RESTRICT_RULE);
             }
         }
         return null;
@@ -175,9 +173,7 @@ public final class TenantIsolationChecker {
                     || token.role() != NodeRole.PEER
                     || token.name() != null;
         }
-        return command instanceof SetPolicy set
-                ? !set.mergeTenants()
-                : CHECKED_COMMANDS.contains(command.getClass());
+        return command instanceof SetPolicy set ? !set.mergeTenants() : CHECKED_COMMANDS.contains(command.getClass());
     }
 
     /** Records which tag and role selectors match a node or token, and returns its tenants. */

@@ -3,9 +3,10 @@ package io.wgfabric.core.internal.tenants;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -15,46 +16,40 @@ import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
 import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
 import io.wgfabric.core.internal.tokens.TokenHandler;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /** Handles the creation of tenants. A tenant has no state of its own: it consists of a tag and an ACL rule. */
 public final class TenantIsolationHandler {
 
-    /** The start of the tag that makes a node part of a tenant. */
-    public static final String TAG_PREFIX = "tenant:";
-
     private TenantIsolationHandler() {}
 
-    /** Returns whether a tenant with this tag exists. A tenant is an isolated group of nodes. */
+    /** Returns whether a tenant exists: whether a rule connects its nodes with each other, on any port. */
     public static boolean hasTenant(Cluster cluster, String tag) {
+        AccessRule own = tenantRule(tag);
         return rules(cluster).stream()
-                .map(rule -> new AccessRule(rule.from(), rule.to(), rule.ports()))
-                .anyMatch(tenantRule(tag)::equals);
+                .anyMatch(rule -> rule.from().equals(own.from()) && rule.to().equals(own.to()));
     }
 
     /** Returns whether a policy selector is the tag of a tenant. */
     public static boolean isTenant(PolicySelector selector) {
-        return selector.kind() == PolicySelector.Kind.TAG && selector.value().startsWith(TAG_PREFIX);
+        return selector.kind() == PolicySelector.Kind.TAG && selector.value().startsWith(TenantName.TAG_PREFIX);
     }
 
     static CommandHandlerResult add(StateTransaction tx, AddTenant command) {
         String tag = command.tag();
         Message error = TokenHandler.validate(Set.of(tag));
         if (error != null) {
-            return rejected("tenant", Reason.INVALID, error);
+            return rejected("tenant", ProblemType.INVALID, error);
         }
         Cluster cluster = tx.requireCluster();
 
-        List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (hasTenant(cluster, tag)) {
             return accepted(tag, MessageCode.TENANT_EXISTS);
         }
-        rules.add(tenantRule(tag));
-        AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
-        CommandHandlerResult result =
-                AccessPolicyHandler.store(tx, new AccessPolicy(current.groups(), rules, current.tests()), null);
+
+        AccessPolicy current = cluster.accessPolicy().orElse(AccessPolicy.EMPTY);
+        CommandHandlerResult result = AccessPolicyHandler.store(tx, current.withRule(tenantRule(tag)), null);
         return result.isRejected() ? result : accepted(tag, MessageCode.TENANT_ADDED, result.message());
     }
 

@@ -19,12 +19,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands for join tokens. */
 public final class TokenCommands {
-public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-define("create-token/1", CreateToken.class, c -> operators(c.token()), TokenHandler::create),
-define("revoke-token/1", RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke));
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define("create-token/1", CreateToken.class, c -> operators(c.token()), TokenHandler::create),
+            define("revoke-token/1", RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke));
 
-private TokenCommands() {}
-
+    private TokenCommands() {}
 
     /**
      * Creates a join token. The validity period is relative to the state's time, so that a retry through another
@@ -62,7 +61,6 @@ private TokenCommands() {}
             Objects.requireNonNull(tags);
         }
     }
-
 
     /**
      * Revokes a join token so that no more nodes can join with it.

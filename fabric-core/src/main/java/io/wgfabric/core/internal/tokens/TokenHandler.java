@@ -3,16 +3,16 @@ package io.wgfabric.core.internal.tokens;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.EnrollmentHandler;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
@@ -45,7 +45,7 @@ public final class TokenHandler {
     static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
         Message error = validate(command);
         if (error != null) {
-            return rejected(command.token(), Reason.INVALID, error);
+            return rejected(command.token(), ProblemType.INVALID, error);
         }
         NodeName name = command.name();
         CommandHandlerResult nameRejection = name == null ? null : NameGuard.validateNotReserved(command.token(), name);
@@ -56,15 +56,15 @@ public final class TokenHandler {
                 Objects.requireNonNullElse(command.notBefore(), tx.time).truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
         if (!expires.isAfter(tx.time)) {
-            return rejected(command.token(), Reason.INVALID, MessageCode.TOKEN_EXPIRY_IN_PAST);
+            return rejected(command.token(), ProblemType.INVALID, MessageCode.TOKEN_EXPIRY_IN_PAST);
         }
         if (tx.tokens.containsKey(command.token())) {
-            return rejected(command.token(), Reason.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
+            return rejected(command.token(), ProblemType.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
         }
         if (command.address() != null) {
             Message addressError = tx.addresses.checkAvailable(command.address(), name, command.token(), tx.time);
             if (addressError != null) {
-                return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
+                return rejected(command.token(), ProblemType.ADDRESS_TAKEN, addressError);
             }
         }
         CommandHandlerResult owner =
@@ -74,7 +74,10 @@ public final class TokenHandler {
         }
         if (isFull(tx) && !evictUnusableToken(tx)) {
             return rejected(
-                    command.token(), Reason.LIMIT_REACHED, MessageCode.TOKEN_LIMIT_REACHED, ClusterLimits.MAX_TOKENS);
+                    command.token(),
+                    ProblemType.LIMIT_REACHED,
+                    MessageCode.TOKEN_LIMIT_REACHED,
+                    ClusterLimits.MAX_TOKENS);
         }
         if (command.address() != null) {
             tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
@@ -200,7 +203,7 @@ public final class TokenHandler {
     static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
         Token token = tx.tokens.get(command.token());
         if (token == null) {
-            return rejected(command.token(), Reason.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
+            return rejected(command.token(), ProblemType.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
         }
 
         Message cascadeDetail =
@@ -235,22 +238,23 @@ public final class TokenHandler {
     public static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, NodeRole role) {
         Token token = tx.tokens.get(id);
         if (token == null) {
-            return rejected(id, Reason.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
+            return rejected(id, ProblemType.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
         }
         Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label());
         return switch (token.stateAt(tx.time)) {
-            case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
-            case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, MessageCode.TOKEN_EXPIRED, id, token.expires(), hint);
-            case USED_UP -> rejected(id, Reason.TOKEN_USED_UP, MessageCode.TOKEN_USED_UP, id, token.uses(), hint);
+            case REVOKED -> rejected(id, ProblemType.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
+            case EXPIRED ->
+                rejected(id, ProblemType.TOKEN_EXPIRED, MessageCode.TOKEN_EXPIRED, id, token.expires(), hint);
+            case USED_UP -> rejected(id, ProblemType.TOKEN_USED_UP, MessageCode.TOKEN_USED_UP, id, token.uses(), hint);
             case NOT_YET_VALID ->
-                rejected(id, Reason.TOKEN_NOT_YET_VALID, MessageCode.TOKEN_NOT_YET_VALID, id, token.notBefore());
+                rejected(id, ProblemType.TOKEN_NOT_YET_VALID, MessageCode.TOKEN_NOT_YET_VALID, id, token.notBefore());
             case VALID -> {
                 String tokenRole = token.role().label();
                 yield token.role() == role
                         ? validateOrigin(tx, token)
                         : rejected(
                                 id,
-                                Reason.TOKEN_WRONG_ROLE,
+                                ProblemType.TOKEN_WRONG_ROLE,
                                 MessageCode.TOKEN_WRONG_ROLE,
                                 id,
                                 tokenRole,
@@ -270,7 +274,11 @@ public final class TokenHandler {
                 token.isExchanged() ? null : tx.access.creatorProblem(token.provenance(), role, tx.provider());
         if (problem != null) {
             return rejected(
-                    token.id(), Reason.NOT_ALLOWED, MessageCode.CREATOR_HAS_NO_ACCESS, "token " + token.id(), problem);
+                    token.id(),
+                    ProblemType.NOT_ALLOWED,
+                    MessageCode.CREATOR_HAS_NO_ACCESS,
+                    "token " + token.id(),
+                    problem);
         }
         return token.owner() == null ? null : NodeOwnerHandler.validateNewNode(tx, token.id(), token.owner());
     }

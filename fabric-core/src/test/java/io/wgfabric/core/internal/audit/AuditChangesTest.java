@@ -7,22 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.audit.AuditEntryInfo.Change;
+import io.wgfabric.api.audit.AuditQuery;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.JoinRule;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.AuditLog;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.identity.AccessTestBase;
@@ -39,8 +40,10 @@ import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -87,16 +90,20 @@ class AuditChangesTest extends AccessTestBase {
         machine.commit(operator, new RemoveNode(FIRST, "retired"));
         machine.commit(new RevokeOperator(OperatorId.of(7)));
 
-        assertEquals(List.of("join-node", "rename-node"), actions(AuditLog.Query.ALL.subject("node1")));
-        assertEquals(List.of("rename-node", "remove-node"), actions(AuditLog.Query.ALL.subject("db")));
+        assertEquals(
+                List.of("join-node", "rename-node"),
+                actions(new AuditQuery(null, null, "node1", null, null, null, null, null)));
+        assertEquals(
+                List.of("rename-node", "remove-node"),
+                actions(new AuditQuery(null, null, "db", null, null, null, null, null)));
         assertEquals(
                 List.of("create-token", "rename-node", "remove-node"),
-                actions(AuditLog.Query.ALL.actor("operator:credential7")));
+                actions(new AuditQuery(null, "operator:credential7", null, null, null, null, null, null)));
     }
 
-    private List<String> actions(AuditLog.Query query) {
+    private List<String> actions(AuditQuery query) {
         return machine.state.auditEntries().stream()
-                .filter(query::matches)
+                .filter(entry -> entry.matches(query))
                 .map(AuditEntry::action)
                 .toList();
     }
@@ -113,18 +120,18 @@ class AuditChangesTest extends AccessTestBase {
     private static Command policyWithRules(int count) {
         List<PolicySelector> any = List.of(PolicySelector.ANY);
         return new SetPolicy(new AccessPolicy(
-                null,
+                new TreeMap<>(),
                 IntStream.range(0, count)
-                        .mapToObj(index -> new AccessRule("r" + index, any, any, null))
+                        .mapToObj(index -> new AccessRule("r" + index, any, any, Optional.empty()))
                         .toList(),
-                null));
+                List.of()));
     }
 
     @Test
     void paddingHidesNoGrantAndNotAllRemovals() {
         machine.commit(paddedJoinRules("old"));
         machine.commit(paddedJoinRules("new"));
-        AuditEntry.Change change = lastAuditEntry().changes().get(0);
+        Change change = lastAuditEntry().changes().get(0);
         assertEquals(List.of("admin", "prod"), change.added().get("new99.tags"));
         assertEquals(List.of("fabric"), change.removed().get("old0.audience"));
 

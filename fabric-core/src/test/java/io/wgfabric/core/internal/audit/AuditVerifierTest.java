@@ -5,17 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,15 +25,15 @@ import org.junit.jupiter.api.Test;
 
 class AuditVerifierTest {
     @AutoClose
-    private final DefaultEmbeddedFabric embedded =
-            DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
+    private final CoreServices embedded =
+            CoreServices.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
 
     private List<AuditEntry> entries = List.of();
 
     @BeforeEach
     void createEntries() {
         for (int i = 0; i < 4; i++) {
-            Command command = new RecordRejection("join", CommandRejection.Reason.TOKEN_EXPIRED, 1);
+            Command command = new RecordRejection("join", ProblemType.TOKEN_EXPIRED, 1);
             embedded.fabric()
                     .submit(Actor.system("test"), new RequestId("r" + i), command)
                     .toCompletableFuture()

@@ -3,13 +3,13 @@ package io.wgfabric.core.internal.audit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.wgfabric.core.internal.audit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
 import java.time.InstantSource;
 import java.util.List;
@@ -23,8 +23,8 @@ class RejectedRequestAuditorTest {
     private final RejectedRequestAuditor aggregator = new RejectedRequestAuditor(nanos::get);
 
     @AutoClose
-    private final DefaultEmbeddedFabric embedded =
-            DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
+    private final CoreServices embedded =
+            CoreServices.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
 
     private List<AuditEntry> flushAndReadEntries() {
         aggregator.flush(embedded.fabric(), "m1");
@@ -36,7 +36,7 @@ class RejectedRequestAuditorTest {
     @Test
     void aggregatesRejectionsPerSource() {
         for (int i = 0; i < 1_000; i++) {
-            aggregator.record("join", Reason.TOKEN_EXPIRED, "192.0.2.7");
+            aggregator.record("join", ProblemType.TOKEN_EXPIRED, "192.0.2.7");
         }
         List<AuditEntry> entries = flushAndReadEntries();
 
@@ -52,7 +52,7 @@ class RejectedRequestAuditorTest {
         int rejected = 0;
         for (int day = 0; day < 2; day++) {
             for (int i = 0; i < 20_000; i++) {
-                aggregator.record("join", Reason.TOKEN_MALFORMED, "10." + i % 250 + "." + i / 250 + ".1");
+                aggregator.record("join", ProblemType.TOKEN_MALFORMED, "10." + i % 250 + "." + i / 250 + ".1");
                 rejected++;
                 if (i % 100 == 0) {
                     flushAndReadEntries();

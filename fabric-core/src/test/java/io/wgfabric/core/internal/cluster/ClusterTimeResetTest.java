@@ -8,21 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.core.internal.cluster.ClusterCommands.SetTime;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -88,7 +88,7 @@ class ClusterTimeResetTest {
 
         Instant jumped = START.plusSeconds(61);
         Command next = machine.createToken(2, NodeRole.PEER, 1);
-        assertEquals(Reason.TOO_MANY_REQUESTS, reasonOf(propose("next", jumped, START.plusSeconds(1), next)));
+        assertEquals(ProblemType.TOO_MANY_REQUESTS, reasonOf(propose("next", jumped, START.plusSeconds(1), next)));
         assertEquals(first, propose("first", jumped, START.plusSeconds(1), machine.createToken(1, NodeRole.PEER, 1)));
         assertInstanceOf(
                 CommandOutcome.Accepted.class,
@@ -112,8 +112,7 @@ class ClusterTimeResetTest {
         assertEquals(TokenInfo.State.EXPIRED, stateOf(earlierToken));
 
         machine.now = START.plusSeconds(60);
-        List<Event> events =
-                machine.apply(SYSTEM, new SetTime()).orThrow().events();
+        List<Event> events = machine.apply(SYSTEM, new SetTime()).orThrow().events();
         Event.TimeSet event = assertInstanceOf(Event.TimeSet.class, events.get(events.size() - 1));
 
         assertEquals(machine.now, event.now());
@@ -145,9 +144,8 @@ class ClusterTimeResetTest {
         Actor operator = new Actor(Actor.Kind.OPERATOR, OperatorId.of(2).text(), "");
         Actor admin = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator, new SetTime());
-        assertEquals(
-                Reason.INVALID, reasonOf(propose("x", CommandEnvelope.UNKNOWN_TIME, START, new SetTime())));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator, new SetTime());
+        assertEquals(ProblemType.INVALID, reasonOf(propose("x", CommandEnvelope.UNKNOWN_TIME, START, new SetTime())));
         machine.commit(admin, new SetTime());
     }
 }

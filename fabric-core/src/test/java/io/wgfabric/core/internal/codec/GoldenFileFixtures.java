@@ -1,47 +1,50 @@
 package io.wgfabric.core.internal.codec;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.ClientAuthMethod;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
@@ -124,8 +127,8 @@ import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
 import java.time.Duration;
@@ -134,6 +137,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -162,7 +166,7 @@ public final class GoldenFileFixtures {
             Duration.ofMinutes(5),
             Duration.ofDays(1),
             "PEM",
-            IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
+            ClientAuthMethod.CLIENT_SECRET_BASIC,
             Map.of("prompt", "login", "access_type", "offline"),
             new IdentityProvider.UserNodes(TreePSet.singleton("staff"), 10, Duration.ofDays(30), true, true));
     public static final IdentityProvider PROVIDER = new IdentityProvider(
@@ -199,10 +203,10 @@ public final class GoldenFileFixtures {
                             "web-to-db",
                             List.of(PolicySelector.parse("tag:web"), PolicySelector.parse("role:manager")),
                             List.of(PolicySelector.parse("db"), PolicySelector.parse("192.168.7.0/24")),
-                            List.of(
+                            Optional.of(List.of(
                                     PortRange.parse("tcp/5432"),
                                     PortRange.parse("udp/8000-8100"),
-                                    PortRange.parse("icmp"))),
+                                    PortRange.parse("icmp")))),
                     new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.INTERNET), null)),
             List.of(
                     new AccessPolicy.AccessTest(
@@ -210,7 +214,7 @@ public final class GoldenFileFixtures {
                             PolicySelector.parse("db"),
                             List.of(PortRange.parse("tcp/5432")),
                             List.of(PortRange.parse("tcp/22"))),
-                    new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, null, null)));
+                    new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, List.of(), List.of())));
 
     public static final NodeName SERVICE = new NodeName("orders");
     public static final DnsSettings DNS = new DnsSettings(
@@ -332,10 +336,8 @@ public final class GoldenFileFixtures {
         commands.put("release-node-1", new ReleaseNode(NODE));
         commands.put("rotate-node-key-1", new RotateNodeKey(NODE));
         commands.put("publish-key-1", new PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
-        commands.put("advance-rotation-1", new AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
-        commands.put(
-                "record-rejection-1",
-                new RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
+        commands.put("advance-rotation-1", new AdvanceRotation(NODE, KeyRotationPhase.MOVE_OUT, true));
+        commands.put("record-rejection-1", new RecordRejection("join", ProblemType.TOKEN_MALFORMED, 1234));
         commands.put("raise-feature-level-1", new RaiseFeatureLevel(2));
         commands.put("recover-cluster-1", new RecoverCluster(2, NODE, "two disks died"));
         commands.put(
@@ -344,8 +346,7 @@ public final class GoldenFileFixtures {
                         2, secrets, new TreeMap<>(Map.of(NODE, bytes(114, 0x66), NodeId.of(9), bytes(114, 0x67)))));
         commands.put("remove-pool-1", new RemovePool(Prefix.parse("10.81.0.0/16")));
         commands.put("add-pool-1", new AddPool(Prefix.parse("10.81.0.0/16")));
-        commands.put(
-                "reserve-address-1", new ReserveAddress(Address.parse("fd00:80::5"), new NodeName("db-1")));
+        commands.put("reserve-address-1", new ReserveAddress(Address.parse("fd00:80::5"), new NodeName("db-1")));
         commands.put("release-address-1", new ReleaseAddress(Address.parse("10.80.0.5")));
         commands.put("create-operator-1", new CreateOperator(OPERATOR));
         commands.put(
@@ -369,7 +370,13 @@ public final class GoldenFileFixtures {
         commands.put(
                 "set-mesh-settings-1",
                 new SetMeshSettings(
-                        new MeshSettings(Topology.HUB, Duration.ofDays(30), 50, 1380, true), "0123abcd"));
+                        MeshSettings.DEFAULT
+                                .withTopology(Topology.HUB)
+                                .withRotateEvery(Duration.ofDays(30))
+                                .withRelayMbps(50)
+                                .withMtu(1380)
+                                .withFlowLogs(true),
+                        "0123abcd"));
         commands.put("set-mesh-settings-1-nulls", new SetMeshSettings(MeshSettings.DEFAULT));
         commands.put("set-preshared-keys-1", new SetPresharedKeys(2, 1, bytes(61, 0x6c)));
         commands.put("set-preshared-keys-1-nulls", new SetPresharedKeys(2, 0, null));
@@ -377,8 +384,7 @@ public final class GoldenFileFixtures {
         commands.put("set-hub-1", new SetHub(NODE, true));
         commands.put(
                 "advertise-routes-1",
-                new AdvertiseRoutes(
-                        NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
+                new AdvertiseRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
         commands.put("approve-routes-1", new ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
         commands.put("approve-routes-1-conditional", new ApproveRoutes(NODE, List.of(), true, "0123abcd"));
         commands.put("tag-node-1-conditional", new TagNode(NODE, new TreeSet<>(), "0123abcd"));
@@ -390,7 +396,7 @@ public final class GoldenFileFixtures {
         commands.put("rename-node-1", new RenameNode(NODE, new NodeName("web-2")));
         commands.put("tag-node-1", new TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
         commands.put("set-policy-1", new SetPolicy(POLICY, false, "7", "# The source of the policy\n"));
-        commands.put("set-policy-1-nulls", new SetPolicy(new AccessPolicy(null, List.of(), null)));
+        commands.put("set-policy-1-nulls", new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(), List.of())));
         commands.put("change-dns-1", new ChangeDns("corp.example", DNS.records(), List.of(new DnsName("old"))));
         commands.put(
                 "change-dns-1-types",
@@ -449,14 +455,12 @@ public final class GoldenFileFixtures {
                 new DeviceTunnelOptions("shop.example.org:51820", 25, 1380));
         commands.put(
                 "import-server-1",
-                new ImportServer(
-                        GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(site), List.of(dialed)));
+                new ImportServer(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(site), List.of(dialed)));
         commands.put("add-device-1-nulls", new AddDevice(null, minimal, 1, false));
         commands.put("set-identity-provider-1", new SetIdentityProvider(PROVIDER));
         commands.put(
                 "set-identity-provider-with-secret-1",
-                new SetIdentityProviderWithSecret(
-                        CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
+                new SetIdentityProviderWithSecret(CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
         commands.put("set-identity-provider-1-none", new SetIdentityProvider(null));
         commands.put("add-tenant-1", new AddTenant("tenant:acme"));
         commands.put("bypass-hub-1", new BypassHub(NodeId.of(1), true));
@@ -486,13 +490,10 @@ public final class GoldenFileFixtures {
         commands.put(
                 "recheck-users-1",
                 new RecheckUsers(List.of(
-                        new UserCheck(
-                                USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, GROUPS, bytes(40, 0x6e)),
-                        new UserCheck(
-                                USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, TreePSet.empty(), null),
+                        new UserCheck(USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, GROUPS, bytes(40, 0x6e)),
+                        new UserCheck(USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, TreePSet.empty(), null),
                         new UserCheck(USER, REVISION, ProviderAccount.CheckResult.REFUSED, null, null),
-                        new UserCheck(
-                                USER, REVISION, ProviderAccount.CheckResult.FAILED, null, null))));
+                        new UserCheck(USER, REVISION, ProviderAccount.CheckResult.FAILED, null, null))));
         commands.put("suspend-user-1", new SuspendUser(USER, "laptop stolen"));
         commands.put("resume-user-1", new ResumeUser(USER));
         commands.put("link-user-1", new LinkUser(USER, "https://sso.example.net", "17"));
@@ -551,7 +552,8 @@ public final class GoldenFileFixtures {
                 new Event.OperatorCreated(OPERATOR.id()),
                 new Event.OperatorRevoked(OPERATOR.id()),
                 new Event.SigningKeyChanged(SigningKeyType.NETMAP, new SigningKeyVersions(1, 2, 2, TIME)),
-                new Event.MeshSettingsSet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new Event.MeshSettingsSet(
+                        MeshSettings.DEFAULT.withTopology(Topology.HUB).withRotateEvery(Duration.ofDays(30))),
                 new Event.PresharedKeysSet(new PresharedKeyState(2, true)),
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
                 new Event.PolicySet(3),
@@ -571,7 +573,7 @@ public final class GoldenFileFixtures {
         outcomes.put(
                 "rejected",
                 new CommandOutcome.Rejected(
-                        revision, new CommandRejection(CommandRejection.Reason.POOL_EXHAUSTED, "no address is left")));
+                        revision, new CommandRejection(ProblemType.POOL_EXHAUSTED, "no address is left")));
         return outcomes;
     }
 
@@ -721,7 +723,7 @@ public final class GoldenFileFixtures {
 
     private static Netmap netmap() {
         List<Address> addresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
-        KeyRotation rotation = new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40));
+        KeyRotation rotation = new KeyRotation(KeyRotationPhase.MOVE_OUT, TIME, new Revision(40));
         Member manager = new Member(
                 NODE, new NodeName("m1"), NodeRole.MGMT, addresses, KEYS, ENDPOINTS, "m1.example.net:7443", rotation);
         Member peer = new Member(

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
@@ -211,16 +211,13 @@ class GoldenFormatTest {
     @Test
     void rejectionReasonNamesAreStable() {
         byte[] encoded = Json.mapper()
-                .writeValueAsBytes(Arrays.stream(CommandRejection.Reason.values())
-                        .map(CommandRejection.Reason::text)
+                .writeValueAsBytes(Arrays.stream(ProblemType.values())
+                        .map(ProblemType::text)
                         .toList());
         String[] pinned = Json.mapper().readValue(GoldenFiles.read("names/reasons", encoded), String[].class);
         for (String name : pinned) {
             assertEquals(
-                    name,
-                    Json.mapper()
-                            .convertValue(name, CommandRejection.Reason.class)
-                            .text());
+                    name, Json.mapper().convertValue(name, ProblemType.class).text());
         }
         assertFalse(pinned.length < 24);
     }

@@ -15,13 +15,13 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -49,6 +49,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,7 +84,7 @@ class HubAndSpokeNetmapTest {
     }
 
     private void setTopology(Topology topology) {
-        machine.commit(new SetMeshSettings(new MeshSettings(topology, null)));
+        machine.commit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(topology)));
     }
 
     private FabricStateView view() {
@@ -134,7 +135,7 @@ class HubAndSpokeNetmapTest {
                 List.of(PolicySelector.parse("tag:web")),
                 List.of(PolicySelector.parse("node:node2")),
                 List.of(PortRange.parse("tcp/5432")));
-        machine.commit(new SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        machine.commit(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of())));
         PublishedNetmap spoke2Netmap = netmapFor(2);
         assertEquals(List.of(), filter(2), "the filter must be empty while no node has the tag");
 
@@ -142,13 +143,17 @@ class HubAndSpokeNetmapTest {
         assertSame(spoke2Netmap, netmapFor(2));
         machine.commit(new TagNode(NodeId.of(4), new TreeSet<>(Set.of("web"))));
         assertEquals(
-                List.of(new FilterRule(List.of(node(4).addresses().get(0).toPrefix()), null, rule.ports())), filter(2));
+                List.of(new FilterRule(
+                        List.of(node(4).addresses().get(0).toPrefix()),
+                        null,
+                        rule.ports().orElseThrow())),
+                filter(2));
         assertEquals(List.of(), filter(3));
         assertEquals(
                 List.of(new FilterRule(
                         filter(2).get(0).from(),
                         List.of(node(2).addresses().get(0).toPrefix()),
-                        rule.ports())),
+                        rule.ports().orElseThrow())),
                 filter(1),
                 "the hub must enforce the rule too");
         assertEquals(filter(1), filter(4), "the sender must enforce the rule too");
@@ -217,7 +222,7 @@ class HubAndSpokeNetmapTest {
         machine.commit(new ApproveRoutes(NodeId.of(3), List.of(OFFICE)));
         machine.commit(new TagNode(NodeId.of(2), new TreeSet<>(Set.of("web"))));
         AccessRule rule = new AccessRule(List.of(PolicySelector.parse(from)), List.of(PolicySelector.parse(to)), null);
-        machine.commit(new SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        machine.commit(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of())));
 
         assertEquals(expected, usableRoutes(node));
         setTopology(Topology.MESH);
@@ -256,10 +261,15 @@ class HubAndSpokeNetmapTest {
     @Test
     void mtuSettingReachesHubsAndSpokes() {
         assertEquals(1420, netmapFor(2).netmap().mtu());
-        machine.commit(new SetMeshSettings(new MeshSettings(Topology.HUB, null, null, 8920, null)));
+        machine.commit(new SetMeshSettings(
+                MeshSettings.DEFAULT.withTopology(Topology.HUB).withMtu(8920)));
         assertEquals(8920, netmapFor(1).netmap().mtu());
         assertEquals(8920, netmapFor(2).netmap().mtu());
-        assertThrows(IllegalArgumentException.class, () -> new MeshSettings(Topology.HUB, null, null, 8921, null));
-        assertThrows(IllegalArgumentException.class, () -> new MeshSettings(Topology.HUB, null, null, 1279, null));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> MeshSettings.DEFAULT.withTopology(Topology.HUB).withMtu(8921));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> MeshSettings.DEFAULT.withTopology(Topology.HUB).withMtu(1279));
     }
 }

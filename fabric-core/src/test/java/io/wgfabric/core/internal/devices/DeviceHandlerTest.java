@@ -6,18 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
@@ -98,7 +98,7 @@ class DeviceHandlerTest {
         return new AddDevice(token, device, sealingGeneration, false);
     }
 
-    private void assertRejected(Reason reason, Actor actor, Command command) {
+    private void assertRejected(ProblemType reason, Actor actor, Command command) {
         FabricState before = machine.state;
         assertEquals(reason, TestStateMachine.reasonOf(machine.apply(actor, command)));
         assertEquals(before, ClusterStateFixtures.withoutBookkeeping(machine.state, before));
@@ -109,7 +109,7 @@ class DeviceHandlerTest {
         machine.commit(ADMIN, add(device(2)));
         assertEquals("[10.0.0.3, fd00::2]", machine.node(2).addresses().toString());
         assertTrue(machine.state.keyring().secrets().containsKey(DeviceHandler.pskSecretName(NodeId.of(2))));
-        assertRejected(Reason.INVALID, ADMIN, new RotateNodeKey(NodeId.of(2)));
+        assertRejected(ProblemType.INVALID, ADMIN, new RotateNodeKey(NodeId.of(2)));
         machine.commit(ADMIN, new RemoveNode(NodeId.of(2), "lost"));
         assertEquals(
                 Set.of(DeviceHandler.GATEWAY_KEY_NAME),
@@ -118,15 +118,14 @@ class DeviceHandlerTest {
 
     @Test
     void ipv4OnlyDeviceGetsNoIpv6AndMustNotNeedIt() {
-        Function<DeviceSpec, Command> add =
-                device -> new AddDevice(null, device, sealingGeneration, true);
+        Function<DeviceSpec, Command> add = device -> new AddDevice(null, device, sealingGeneration, true);
         machine.commit(ADMIN, add.apply(device(2, "192.168.7.0/24")));
         assertEquals("[10.0.0.3]", machine.node(2).addresses().toString());
-        assertRejected(Reason.INVALID, ADMIN, add.apply(device(3, "fd07::/64")));
+        assertRejected(ProblemType.INVALID, ADMIN, add.apply(device(3, "fd07::/64")));
 
         var settings = new GatewaySettings(TestStateMachine.key(100), "2001:db8::1", 51_822, List.of());
         machine.commit(new SetGateways(settings, List.of(NodeId.of(1)), sealingGeneration, null, true));
-        assertRejected(Reason.INVALID, ADMIN, add.apply(device(3)));
+        assertRejected(ProblemType.INVALID, ADMIN, add.apply(device(3)));
         machine.commit(ADMIN, add(device(3, "fd07::/64")));
     }
 
@@ -146,12 +145,11 @@ class DeviceHandlerTest {
     @Test
     void renewalRequiresUnexpiredDeviceAndBoundedLifetime() {
         machine.commit(ADMIN, add(device(2)));
-        assertRejected(Reason.INVALID, ADMIN, new RenewDevice(NodeId.of(1), Duration.ofDays(1)));
-        assertRejected(Reason.INVALID, ADMIN, new RenewDevice(NodeId.of(2), Duration.ZERO));
-        assertRejected(
-                Reason.INVALID, ADMIN, new RenewDevice(NodeId.of(2), Duration.ofSeconds(Long.MAX_VALUE)));
+        assertRejected(ProblemType.INVALID, ADMIN, new RenewDevice(NodeId.of(1), Duration.ofDays(1)));
+        assertRejected(ProblemType.INVALID, ADMIN, new RenewDevice(NodeId.of(2), Duration.ZERO));
+        assertRejected(ProblemType.INVALID, ADMIN, new RenewDevice(NodeId.of(2), Duration.ofSeconds(Long.MAX_VALUE)));
         machine.now = machine.now.plus(Duration.ofDays(1));
-        machine.assertRejects(Reason.NODE_WRONG_STATE, ADMIN, new RenewDevice(NodeId.of(2), null));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, ADMIN, new RenewDevice(NodeId.of(2), null));
     }
 
     @Test
@@ -159,8 +157,8 @@ class DeviceHandlerTest {
         Node gateway = machine.node(1);
         IntFunction<Command> moveTo = port -> new UpdateNode(
                 gateway.id(), new NodeEndpoints(gateway.endpoints().addresses(), port, port + 1), gateway.services());
-        machine.assertRejects(Reason.INVALID, SYSTEM, moveTo.apply(51_821));
-        machine.assertRejects(Reason.INVALID, SYSTEM, moveTo.apply(51_822));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, moveTo.apply(51_821));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, moveTo.apply(51_822));
         machine.commit(moveTo.apply(51_823));
     }
 
@@ -168,32 +166,34 @@ class DeviceHandlerTest {
     void tokenHolderCannotChooseTagsRoutesOrAddresses() {
         TokenId token = machine.token(2, NodeRole.DEVICE, 1);
         Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "");
-        assertRejected(Reason.NOT_ALLOWED, holder, add(device(2)));
-        assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "192.168.7.0/24")));
-        assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "10.0.0.77")));
-        assertRejected(Reason.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, NodeRole.PEER));
+        assertRejected(ProblemType.NOT_ALLOWED, holder, add(device(2)));
+        assertRejected(ProblemType.NOT_ALLOWED, holder, add(token, device(2, "192.168.7.0/24")));
+        assertRejected(ProblemType.NOT_ALLOWED, holder, add(token, device(2, "10.0.0.77")));
+        assertRejected(ProblemType.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, NodeRole.PEER));
         machine.commit(holder, add(token, device(2)));
         assertEquals(Set.of(), machine.node(2).tags());
-        assertRejected(Reason.TOKEN_USED_UP, holder, add(token, device(3)));
+        assertRejected(ProblemType.TOKEN_USED_UP, holder, add(token, device(3)));
     }
 
     @Test
     void gatewayKeyAddressAndNameCannotBeTaken() {
-        assertRejected(Reason.KEY_TAKEN, ADMIN, add(device(100)));
-        assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(2, "10.0.0.2")));
-        assertRejected(Reason.ADDRESS_TAKEN, ADMIN, new ReleaseAddress(Address.parse("10.0.0.2")));
-        assertRejected(Reason.NAME_TAKEN, ADMIN, new RenameNode(NodeId.of(1), GatewaySettings.RESERVED_NAME));
-        assertRejected(Reason.INVALID, SYSTEM, setGateways(101, 51_822));
+        assertRejected(ProblemType.KEY_TAKEN, ADMIN, add(device(100)));
+        assertRejected(ProblemType.ADDRESS_TAKEN, ADMIN, add(device(2, "10.0.0.2")));
+        assertRejected(ProblemType.ADDRESS_TAKEN, ADMIN, new ReleaseAddress(Address.parse("10.0.0.2")));
+        assertRejected(ProblemType.NAME_TAKEN, ADMIN, new RenameNode(NodeId.of(1), GatewaySettings.RESERVED_NAME));
+        assertRejected(ProblemType.INVALID, SYSTEM, setGateways(101, 51_822));
     }
 
     @Test
     void importIsAtomicAndNeverDisconnectsExistingDevices() {
-        assertRejected(Reason.INVALID, ADMIN, importServer(101, 51_820, device(2, "10.8.0.2")));
+        assertRejected(ProblemType.INVALID, ADMIN, importServer(101, 51_820, device(2, "10.8.0.2")));
         assertRejected(
-                Reason.ADDRESS_TAKEN, ADMIN, importServer(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
+                ProblemType.ADDRESS_TAKEN,
+                ADMIN,
+                importServer(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
         machine.commit(ADMIN, importServer(101, 51_900, device(2, "10.8.0.2")));
         assertEquals("[10.8.0.2]", machine.node(2).addresses().toString());
-        assertRejected(Reason.INVALID, ADMIN, importServer(102, 51_900, device(3, "10.8.0.3")));
+        assertRejected(ProblemType.INVALID, ADMIN, importServer(102, 51_900, device(3, "10.8.0.3")));
     }
 
     private Command useGateways(boolean force, int... nodes) {
@@ -218,20 +218,19 @@ class DeviceHandlerTest {
         addHub(5);
         machine.commit(ADMIN, useGateways(false, 5));
         machine.commit(ADMIN, add(device(2)));
-        assertRejected(Reason.INVALID, ADMIN, useGateways(false));
+        assertRejected(ProblemType.INVALID, ADMIN, useGateways(false));
         machine.commit(ADMIN, useGateways(false, 5, 1));
 
-        assertRejected(Reason.INVALID, ADMIN, useGateways(false, 1));
-        assertRejected(Reason.INVALID, ADMIN, new SetHub(NodeId.of(5), false));
-        assertRejected(Reason.INVALID, ADMIN, new RemoveNode(NodeId.of(5), ""));
+        assertRejected(ProblemType.INVALID, ADMIN, useGateways(false, 1));
+        assertRejected(ProblemType.INVALID, ADMIN, new SetHub(NodeId.of(5), false));
+        assertRejected(ProblemType.INVALID, ADMIN, new RemoveNode(NodeId.of(5), ""));
         assertEquals(
-                Reason.INVALID,
-                TestStateMachine.reasonOf(
-                        machine.apply(SYSTEM, new AdvertiseRoutes(NodeId.of(5), List.of()))));
+                ProblemType.INVALID,
+                TestStateMachine.reasonOf(machine.apply(SYSTEM, new AdvertiseRoutes(NodeId.of(5), List.of()))));
 
         machine.commit(ADMIN, useGateways(true, 1));
         machine.commit(ADMIN, new RemoveNode(NodeId.of(5), ""));
-        assertRejected(Reason.INVALID, ADMIN, setGateways(100, 51_900));
+        assertRejected(ProblemType.INVALID, ADMIN, setGateways(100, 51_900));
     }
 
     @Test
@@ -241,7 +240,7 @@ class DeviceHandlerTest {
         addHub(7, "0.0.0.0/0", "::/0");
         machine.commit(ADMIN, useGateways(false, 5));
         machine.commit(ADMIN, add(device(2)));
-        assertRejected(Reason.INVALID, ADMIN, useGateways(false, 5, 6));
+        assertRejected(ProblemType.INVALID, ADMIN, useGateways(false, 5, 6));
         machine.commit(ADMIN, useGateways(false, 5, 7));
     }
 
@@ -249,10 +248,10 @@ class DeviceHandlerTest {
     void rejectsOverlappingRoutesOfDifferentSites() {
         machine.commit(ADMIN, add(device(2, "192.168.7.0/24")));
         for (String network : List.of("192.168.7.0/24", "192.168.0.0/16", "192.168.7.128/25")) {
-            assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(3, network)));
+            assertRejected(ProblemType.ADDRESS_TAKEN, ADMIN, add(device(3, network)));
         }
-        assertRejected(Reason.INVALID, ADMIN, add(device(3, "0.0.0.0/0")));
-        assertRejected(Reason.INVALID, ADMIN, add(device(3, "10.0.0.0/8")));
+        assertRejected(ProblemType.INVALID, ADMIN, add(device(3, "0.0.0.0/0")));
+        assertRejected(ProblemType.INVALID, ADMIN, add(device(3, "10.0.0.0/8")));
     }
 
     @Test
@@ -260,9 +259,7 @@ class DeviceHandlerTest {
         machine.commit(ADMIN, add(device(2, "192.168.7.0/24")));
         machine.commit(ADMIN, add(device(3)));
         machine.commit(
-                ADMIN,
-                new ApproveRoutes(
-                        NodeId.of(3), machine.node(2).routing().approved(), true));
+                ADMIN, new ApproveRoutes(NodeId.of(3), machine.node(2).routing().approved(), true));
         assertEquals(List.of(), machine.node(3).routing().activeRoutes());
         assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
     }

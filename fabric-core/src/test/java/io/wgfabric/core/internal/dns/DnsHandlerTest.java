@@ -3,12 +3,13 @@ package io.wgfabric.core.internal.dns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.internal.state.DnsRecordType;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
@@ -29,7 +30,7 @@ class DnsHandlerTest {
         return new ChangeDns(null, List.of(new DnsRecord(new DnsName(name), target)), List.of());
     }
 
-    private void assertRejects(Reason reason, Command command) {
+    private void assertRejects(ProblemType reason, Command command) {
         machine.assertRejects(reason, TestStateMachine.SYSTEM, command);
     }
 
@@ -65,27 +66,27 @@ class DnsHandlerTest {
         String text = "say \"hi\" \\ $1";
         assertEquals(
                 List.of(text),
-                DnsRecord.of(new DnsName("a"), DnsRecord.Type.TXT, text).strings());
+                DnsRecord.of(new DnsName("a"), DnsRecordType.TXT, text).strings());
     }
 
     @Test
     void serviceNeedsApprovedNodeAndProtectsItsName() {
         var token = machine.token(1, NodeRole.PEER, 0);
         Command service = add("_db._tcp", "0 0 5432 node1");
-        assertRejects(Reason.NODE_UNKNOWN, service);
+        assertRejects(ProblemType.NODE_UNKNOWN, service);
         machine.join(token, 1).orThrow();
-        assertRejects(Reason.NODE_WRONG_STATE, service);
+        assertRejects(ProblemType.NODE_WRONG_STATE, service);
         machine.commit(new ApproveNode(NodeId.of(1)));
         machine.commit(new RenameNode(NodeId.of(1), new NodeName("node2")));
         machine.commit(add("_db._tcp", "0 0 5432 node2"));
         machine.commit(new RemoveNode(NodeId.of(1), "lost"));
-        assertEquals(Reason.NOT_ALLOWED, TestStateMachine.reasonOf(machine.join(token, 2)));
+        assertEquals(ProblemType.NOT_ALLOWED, TestStateMachine.reasonOf(machine.join(token, 2)));
     }
 
     @Test
     void limitsTotalLength() {
         String text = '"' + "x".repeat(994) + '"';
         IntStream.range(100, 228).forEach(n -> machine.commit(add("t" + n, text)));
-        assertRejects(Reason.LIMIT_REACHED, add("one-more", "192.0.2.1"));
+        assertRejects(ProblemType.LIMIT_REACHED, add("one-more", "192.0.2.1"));
     }
 }

@@ -4,24 +4,24 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.TrafficStats;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.cluster.Backup;
 import io.wgfabric.core.internal.cluster.BackupException;
@@ -29,7 +29,6 @@ import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
@@ -58,6 +57,7 @@ import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -338,7 +338,7 @@ final class FuzzTargets {
                 new ReleaseNode(NodeId.of(4)),
                 new RotateNodeKey(NodeId.of(1)),
                 new PublishKey(NodeId.of(3), InterfaceSlot.SPARE, TestStateMachine.key(77)),
-                new RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new RecordRejection("join", ProblemType.TOKEN_MALFORMED, 3),
                 new RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {
             boolean join = command instanceof JoinNode;

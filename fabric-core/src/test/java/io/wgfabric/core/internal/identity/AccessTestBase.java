@@ -9,19 +9,19 @@ import static io.wgfabric.core.internal.state.TestStateMachine.signIn;
 import static io.wgfabric.core.internal.state.TestStateMachine.userActor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
@@ -102,7 +102,7 @@ public abstract class AccessTestBase {
     }
 
     /** Asserts that a command is rejected and changes nothing. */
-    final void assertRejects(Reason reason, Actor actor, Command command) {
+    final void assertRejects(ProblemType reason, Actor actor, Command command) {
         FabricState before = machine.state;
         assertEquals(reason, reasonOf(machine.apply(actor, command)), command::toString);
         assertEquals(before, ClusterStateFixtures.withoutBookkeeping(machine.state, before));

@@ -9,14 +9,14 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static io.wgfabric.core.internal.state.TestStateMachine.setJoinRule;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.core.internal.cluster.ClusterCommands.SetTime;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
@@ -55,7 +55,7 @@ class LimitedAccessTest extends AccessTestBase {
         machine.commit(ADMIN, grant(1, "db"));
         machine.commit(new TagNode(FIRST, TreePSet.of("db", "web")));
         machine.now = START.plus(HOUR);
-        assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, EXPIRE_TAG);
+        assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, EXPIRE_TAG);
 
         machine.now = machine.now.plusSeconds(1);
         machine.commit(EXPIRE_TAG);
@@ -71,26 +71,26 @@ class LimitedAccessTest extends AccessTestBase {
         machine.commit(grant(1, "db"));
         machine.commit(new TagNode(FIRST, TreePSet.empty()));
         machine.commit(new TagNode(FIRST, TreePSet.singleton("db")));
-        assertRejects(Reason.NODE_WRONG_STATE, ADMIN, grant(1, "db"));
+        assertRejects(ProblemType.NODE_WRONG_STATE, ADMIN, grant(1, "db"));
         machine.now = START.plus(HOUR);
-        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, EXPIRE_TAG);
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, EXPIRE_TAG);
     }
 
     @ParameterizedTest
     @CsvSource({"0, incident", "-1, incident", "9223372036854775807, incident", "60, ' '"})
     void grantNeedsABoundedDurationAndAReason(long seconds, String reason) {
         joinServer(ADMIN, 1);
-        assertRejects(Reason.INVALID, ADMIN, new GrantTag(FIRST, "db", Duration.ofSeconds(seconds), reason));
+        assertRejects(ProblemType.INVALID, ADMIN, new GrantTag(FIRST, "db", Duration.ofSeconds(seconds), reason));
     }
 
     @Test
     void expiringCredentialEndsOnTimeAndCannotBeTheLastAdmin() {
         Actor temporary = create(ADMIN, credential(2, OperatorRole.ADMIN, null), null, HOUR);
-        assertRejects(Reason.LAST_ADMIN, temporary, new RevokeOperator(OperatorId.of(1)));
+        assertRejects(ProblemType.LAST_ADMIN, temporary, new RevokeOperator(OperatorId.of(1)));
         machine.now = START.plus(HOUR).minusSeconds(1);
         joinServer(temporary, 1);
         machine.now = START.plus(HOUR);
-        assertRejects(Reason.NOT_ALLOWED, temporary, grant(1, "db"));
+        assertRejects(ProblemType.NOT_ALLOWED, temporary, grant(1, "db"));
     }
 
     @Test
@@ -118,14 +118,11 @@ class LimitedAccessTest extends AccessTestBase {
                         new RemoveNode(NodeId.of(2), "test"),
                         new RemoveNode(NodeId.of(4), "test"),
                         new SetUserGroups(user("customer").id(), STAFF))
-                .forEach(command -> assertRejects(Reason.NOT_ALLOWED, ci, command));
-        Stream.of(
-                        grant(1, "cache"),
-                        new RevokeToken(TokenId.of(1), false),
-                        new RemoveNode(FIRST, "done"))
+                .forEach(command -> assertRejects(ProblemType.NOT_ALLOWED, ci, command));
+        Stream.of(grant(1, "cache"), new RevokeToken(TokenId.of(1), false), new RemoveNode(FIRST, "done"))
                 .forEach(command -> machine.commit(ci, command));
         assertRejects(
-                Reason.INVALID,
+                ProblemType.INVALID,
                 ADMIN,
                 new CreateOperator(credential(3, OperatorRole.ADMIN, TreePSet.singleton("ci"))));
     }
@@ -160,7 +157,7 @@ class LimitedAccessTest extends AccessTestBase {
         assertEquals(user("alice").toOwner(START.plus(EXPIRY)), machine.node(1).owner());
         machine.now = START.plus(HOUR);
         machine.commit(EXPIRE_TAG);
-        assertRejects(Reason.NOT_ALLOWED, temporary, grant(1, "db"));
+        assertRejects(ProblemType.NOT_ALLOWED, temporary, grant(1, "db"));
     }
 
     @Test
@@ -169,8 +166,8 @@ class LimitedAccessTest extends AccessTestBase {
         joinAfter(SYSTEM, admitWorkload(1), 1);
         machine.commit(new RemoveNode(FIRST, "left"));
         machine.commit(admitWorkload(2));
-        assertRejects(Reason.TOKEN_USED_UP, SYSTEM, admitWorkload(1));
-        assertEquals(Reason.TOKEN_USED_UP, reasonOf(machine.join(TokenId.of(1), 9)));
+        assertRejects(ProblemType.TOKEN_USED_UP, SYSTEM, admitWorkload(1));
+        assertEquals(ProblemType.TOKEN_USED_UP, reasonOf(machine.join(TokenId.of(1), 9)));
     }
 
     @Test
@@ -181,7 +178,7 @@ class LimitedAccessTest extends AccessTestBase {
         machine.commit(admitWorkload(1));
 
         machine.commit(setJoinRule("db"));
-        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(1), 1)));
-        assertRejects(Reason.NOT_ALLOWED, SYSTEM, admitWorkload(2));
+        assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(1), 1)));
+        assertRejects(ProblemType.NOT_ALLOWED, SYSTEM, admitWorkload(2));
     }
 }

@@ -3,16 +3,16 @@ package io.wgfabric.core.internal.identity;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
@@ -56,17 +56,18 @@ class OperatorCredentialHandlerTest {
     void userHasTheRoleOfTheStoredGroups() {
         machine.commit(TestStateMachine.allowUserNodes(1, Duration.ofDays(1)));
         Actor unknown = TestStateMachine.userActor("1", "mallory", OperatorRole.ADMIN);
-        machine.assertRejects(Reason.NOT_ALLOWED, unknown, machine.createToken(7, NodeRole.PEER, 1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, unknown, machine.createToken(7, NodeRole.PEER, 1));
 
         Actor admin = signIn("alice", "admins");
         machine.commit(admin, create(2, "second", OperatorRole.VIEWER));
         Actor operator = signIn("admin:bob", "operators");
         machine.commit(operator, machine.createToken(7, NodeRole.PEER, 1));
-        machine.assertRejects(Reason.NOT_ALLOWED, operator, new SetIdentityProvider(null));
-        machine.assertRejects(Reason.NOT_ALLOWED, signIn("carol", "staff"), machine.createToken(8, NodeRole.PEER, 1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator, new SetIdentityProvider(null));
+        machine.assertRejects(
+                ProblemType.NOT_ALLOWED, signIn("carol", "staff"), machine.createToken(8, NodeRole.PEER, 1));
 
         machine.commit(admin, new SetIdentityProvider(null));
-        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(8, NodeRole.PEER, 1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, admin, machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @Test
@@ -75,7 +76,7 @@ class OperatorCredentialHandlerTest {
         machine.commit(operator(1), create(3, "third", OperatorRole.VIEWER));
 
         machine.commit(operator(2), machine.createToken(7, NodeRole.PEER, 1));
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(3), machine.createToken(8, NodeRole.PEER, 1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator(3), machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @ParameterizedTest
@@ -83,8 +84,8 @@ class OperatorCredentialHandlerTest {
     void onlyAdminCanManageOperators(OperatorRole role) {
         machine.commit(operator(1), create(2, "second", role));
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create(3, "third", OperatorRole.VIEWER));
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), revoke(1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator(2), create(3, "third", OperatorRole.VIEWER));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator(2), revoke(1));
     }
 
     /**
@@ -100,14 +101,14 @@ class OperatorCredentialHandlerTest {
         machine.joinManager(TokenId.of(6), 21).orThrow();
         CreateToken create = machine.createToken(7, NodeRole.MGMT, 1);
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create);
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator(2), create);
         machine.commit(operator(2), machine.createToken(8, NodeRole.PEER, 1));
         machine.commit(manager, create);
         machine.commit(operator(1), machine.createToken(9, NodeRole.MGMT, 1));
 
         machine.commit(operator(2), new QuarantineNode(NodeId.of(21), "suspicious", null));
         Command release = new ReleaseNode(NodeId.of(21));
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), release);
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator(2), release);
         machine.commit(operator(1), release);
     }
 
@@ -118,7 +119,7 @@ class OperatorCredentialHandlerTest {
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.commit(manager, create(2, "second", OperatorRole.ADMIN));
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, revoke(1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, manager, revoke(1));
         machine.commit(operator(2), revoke(1));
     }
 
@@ -127,33 +128,33 @@ class OperatorCredentialHandlerTest {
         machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
         machine.commit(operator(1), revoke(2));
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), machine.createToken(7, NodeRole.PEER, 1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator(2), machine.createToken(7, NodeRole.PEER, 1));
         assertFalse(machine.state.operators().containsKey(OperatorId.of(2)));
-        machine.assertRejects(Reason.OPERATOR_UNKNOWN, operator(1), revoke(2));
+        machine.assertRejects(ProblemType.OPERATOR_UNKNOWN, operator(1), revoke(2));
     }
 
     @Test
     void lastAdminCannotBeRevoked() {
         machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
-        machine.assertRejects(Reason.LAST_ADMIN, operator(1), revoke(1));
+        machine.assertRejects(ProblemType.LAST_ADMIN, operator(1), revoke(1));
 
         machine.commit(operator(1), create(3, "third", OperatorRole.ADMIN));
         machine.commit(operator(3), revoke(1));
-        machine.assertRejects(Reason.LAST_ADMIN, operator(3), revoke(3));
+        machine.assertRejects(ProblemType.LAST_ADMIN, operator(3), revoke(3));
     }
 
     @Test
     void rejectsDuplicateOperatorIdOrName() {
         machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
 
-        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(2, "other", OperatorRole.ADMIN));
-        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(3, "second", OperatorRole.ADMIN));
+        machine.assertRejects(ProblemType.OPERATOR_EXISTS, operator(1), create(2, "other", OperatorRole.ADMIN));
+        machine.assertRejects(ProblemType.OPERATOR_EXISTS, operator(1), create(3, "second", OperatorRole.ADMIN));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a b", "a\u0007", "\u00e9", "\u007f"})
     void rejectsNameWithSpacesOrNonPrintableAscii(String name) {
-        machine.assertRejects(Reason.INVALID, operator(1), create(2, name, OperatorRole.VIEWER));
+        machine.assertRejects(ProblemType.INVALID, operator(1), create(2, name, OperatorRole.VIEWER));
     }
 
     @Test
@@ -162,7 +163,7 @@ class OperatorCredentialHandlerTest {
             machine.commit(operator(1), create(i, "o" + i, OperatorRole.VIEWER));
         }
 
-        machine.assertRejects(Reason.LIMIT_REACHED, operator(1), create(0, "more", OperatorRole.VIEWER));
+        machine.assertRejects(ProblemType.LIMIT_REACHED, operator(1), create(0, "more", OperatorRole.VIEWER));
     }
 
     @Test
@@ -181,7 +182,7 @@ class OperatorCredentialHandlerTest {
     @Test
     void rejectsClientSecretThatAnotherSealingKeyEncrypts() {
         machine.assertRejects(
-                Reason.SEALING_OUTDATED,
+                ProblemType.SEALING_OUTDATED,
                 operator(1),
                 new SetIdentityProviderWithSecret(
                         GoldenFileFixtures.CONFIDENTIAL_PROVIDER, 1, Bytes.of(new byte[1]), 7));

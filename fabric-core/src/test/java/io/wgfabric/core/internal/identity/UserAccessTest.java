@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.identity;
 
-import static io.wgfabric.api.node.NodeState.ACTIVE;
-import static io.wgfabric.api.node.NodeState.EXPIRED;
+import static io.wgfabric.api.internal.state.NodeState.ACTIVE;
+import static io.wgfabric.api.internal.state.NodeState.EXPIRED;
 import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.internal.state.TestStateMachine.STAFF;
 import static io.wgfabric.core.internal.state.TestStateMachine.START;
@@ -14,15 +14,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.ProviderAccount.CheckResult;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.security.AccessItem;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
 import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
@@ -132,7 +132,7 @@ class UserAccessTest extends AccessTestBase {
     void credentialsAndTokensLastOnlyAsLongAsTheirCreator(String cause) {
         Actor credential = createCredentialAsAlice();
         machine.commit(credential, createOwnedToken(1, null, null));
-        assertRejects(Reason.LAST_ADMIN, credential, new RevokeOperator(OperatorId.of(1)));
+        assertRejects(ProblemType.LAST_ADMIN, credential, new RevokeOperator(OperatorId.of(1)));
 
         machine.commit(
                 switch (cause) {
@@ -141,9 +141,9 @@ class UserAccessTest extends AccessTestBase {
                     default -> TestStateMachine.recheck(user("alice"), CheckResult.CONFIRMED, STAFF);
                 });
 
-        assertRejects(Reason.NOT_ALLOWED, credential, new ResumeUser(ALICE.id()));
-        assertRejects(Reason.NOT_ALLOWED, ALICE_AS_ADMIN, new ResumeUser(ALICE.id()));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(1), 1)));
+        assertRejects(ProblemType.NOT_ALLOWED, credential, new ResumeUser(ALICE.id()));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE_AS_ADMIN, new ResumeUser(ALICE.id()));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(1), 1)));
 
         machine.commit(ADMIN, new ResumeUser(ALICE.id()));
         machine.commit(ALICE, signIn(ALICE, STAFF_AND_ADMINS));
@@ -159,9 +159,9 @@ class UserAccessTest extends AccessTestBase {
 
         checkAt(Duration.ZERO, CheckResult.FAILED);
 
-        assertRejects(Reason.NOT_ALLOWED, created, setJoinRule("backdoor"));
-        assertRejects(Reason.NOT_ALLOWED, owned, createOwnedToken(2, null, null));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(1), 1)));
+        assertRejects(ProblemType.NOT_ALLOWED, created, setJoinRule("backdoor"));
+        assertRejects(ProblemType.NOT_ALLOWED, owned, createOwnedToken(2, null, null));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(1), 1)));
 
         checkAt(Duration.ZERO, CheckResult.CONFIRMED);
         machine.join(TokenId.of(1), 1).orThrow();
@@ -172,7 +172,7 @@ class UserAccessTest extends AccessTestBase {
         joinAs(ALICE, 1);
         create(ADMIN, credential(2, OperatorRole.ADMIN, null), "alice", null);
 
-        assertRejects(Reason.LAST_ADMIN, ADMIN, new RevokeOperator(OperatorId.of(1)));
+        assertRejects(ProblemType.LAST_ADMIN, ADMIN, new RevokeOperator(OperatorId.of(1)));
     }
 
     @Test
@@ -181,9 +181,9 @@ class UserAccessTest extends AccessTestBase {
         machine.commit(ADMIN, new SuspendUser(ALICE.id(), "stolen"));
 
         machine.commit(ALICE, signIn(ALICE, STAFF));
-        assertRejects(Reason.NOT_ALLOWED, ALICE, enroll(2));
-        assertRejects(Reason.NOT_ALLOWED, ALICE, new RemoveNode(FIRST, "evidence"));
-        assertRejects(Reason.NODE_WRONG_STATE, ADMIN, new SetNodeExpiry(FIRST, HOUR));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, enroll(2));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, new RemoveNode(FIRST, "evidence"));
+        assertRejects(ProblemType.NODE_WRONG_STATE, ADMIN, new SetNodeExpiry(FIRST, HOUR));
         assertStates(EXPIRED);
 
         machine.commit(ADMIN, new ResumeUser(ALICE.id()));
@@ -197,10 +197,10 @@ class UserAccessTest extends AccessTestBase {
         machine.commit(new QuarantineNode(FIRST, "malware"));
         Command remove = new RemoveNode(FIRST, "start over");
 
-        assertRejects(Reason.NODE_WRONG_STATE, ALICE, remove);
-        assertRejects(Reason.NODE_WRONG_STATE, TestStateMachine.peerActor(1), remove);
-        assertRejects(Reason.NOT_ALLOWED, ALICE, enroll(3));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(2), 2)));
+        assertRejects(ProblemType.NODE_WRONG_STATE, ALICE, remove);
+        assertRejects(ProblemType.NODE_WRONG_STATE, TestStateMachine.peerActor(1), remove);
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, enroll(3));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(2), 2)));
 
         machine.commit(ADMIN, remove);
         machine.join(TokenId.of(2), 2).orThrow();
@@ -214,12 +214,9 @@ class UserAccessTest extends AccessTestBase {
 
         machine.commit(new QuarantineNode(FIRST, "malware"));
 
-        assertRejects(Reason.NOT_ALLOWED, SYSTEM, admitWorkload(3));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(2), 2)));
-        joinAfter(
-                SYSTEM,
-                new AdmitWorkload(TokenId.of(4), "ci", START, "other-job", START.plus(HOUR)),
-                4);
+        assertRejects(ProblemType.NOT_ALLOWED, SYSTEM, admitWorkload(3));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(2), 2)));
+        joinAfter(SYSTEM, new AdmitWorkload(TokenId.of(4), "ci", START, "other-job", START.plus(HOUR)), 4);
     }
 
     @Test
@@ -241,7 +238,7 @@ class UserAccessTest extends AccessTestBase {
         assertStates(ACTIVE, ACTIVE);
         checkAt(LIMIT, CheckResult.FAILED);
         assertStates(EXPIRED, ACTIVE);
-        assertRejects(Reason.NOT_ALLOWED, ALICE, signIn(ALICE, STAFF));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, signIn(ALICE, STAFF));
     }
 
     @Test
@@ -260,8 +257,8 @@ class UserAccessTest extends AccessTestBase {
 
         joinAs(ALICE, 3);
         machine.commit(ADMIN, new RemoveUser(ALICE.id(), false));
-        assertRejects(Reason.NOT_ALLOWED, ADMIN, new LinkUser(BOB.id(), TestStateMachine.ISSUER, "1"));
-        assertRejects(Reason.INVALID, ADMIN, new LinkUser(BOB.id(), "", "1"));
+        assertRejects(ProblemType.NOT_ALLOWED, ADMIN, new LinkUser(BOB.id(), TestStateMachine.ISSUER, "1"));
+        assertRejects(ProblemType.INVALID, ADMIN, new LinkUser(BOB.id(), "", "1"));
     }
 
     @Test
@@ -276,9 +273,9 @@ class UserAccessTest extends AccessTestBase {
         assertStates(ACTIVE, ACTIVE);
         assertEquals(user("alice").toOwner(START.plus(HOUR)), machine.node(1).owner());
 
-        assertRejects(Reason.INVALID, helpDesk, new SetNodeExpiry(FIRST, EXPIRY.plusSeconds(1)));
-        assertRejects(Reason.INVALID, helpDesk, new SetNodeExpiry(NodeId.of(2), HOUR));
-        assertRejects(Reason.NOT_ALLOWED, helpDesk, new SetNodeOwner(NodeId.of(2), "alice"));
+        assertRejects(ProblemType.INVALID, helpDesk, new SetNodeExpiry(FIRST, EXPIRY.plusSeconds(1)));
+        assertRejects(ProblemType.INVALID, helpDesk, new SetNodeExpiry(NodeId.of(2), HOUR));
+        assertRejects(ProblemType.NOT_ALLOWED, helpDesk, new SetNodeOwner(NodeId.of(2), "alice"));
     }
 
     @Test
@@ -291,8 +288,8 @@ class UserAccessTest extends AccessTestBase {
         assertStates(ACTIVE);
         assertEquals(
                 user("bob").toOwner(machine.now.plus(EXPIRY)), machine.node(1).owner());
-        assertRejects(Reason.NOT_ALLOWED, ADMIN, new SetNodeOwner(FIRST, "alice"));
-        assertRejects(Reason.USER_UNKNOWN, ADMIN, new SetNodeOwner(FIRST, "bobb"));
+        assertRejects(ProblemType.NOT_ALLOWED, ADMIN, new SetNodeOwner(FIRST, "alice"));
+        assertRejects(ProblemType.USER_UNKNOWN, ADMIN, new SetNodeOwner(FIRST, "bobb"));
 
         machine.commit(ADMIN, new SetNodeOwner(FIRST, null));
         assertEquals(Set.of(), machine.node(1).labels());

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.identity;
 
-import static io.wgfabric.api.node.NodeState.ACTIVE;
-import static io.wgfabric.api.node.NodeState.EXPIRED;
-import static io.wgfabric.api.node.NodeState.QUARANTINED;
+import static io.wgfabric.api.internal.state.NodeState.ACTIVE;
+import static io.wgfabric.api.internal.state.NodeState.EXPIRED;
+import static io.wgfabric.api.internal.state.NodeState.QUARANTINED;
 import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.internal.state.TestStateMachine.STAFF;
 import static io.wgfabric.core.internal.state.TestStateMachine.START;
@@ -18,19 +18,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
@@ -95,19 +95,19 @@ class UserHandlerTest extends AccessTestBase {
         Command expire = new ExpireSignIn(FIRST);
         Command renew = new RenewSignIn(FIRST);
         machine.now = START.plus(EXPIRY).minusSeconds(1);
-        assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, expire);
+        assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, expire);
         machine.now = START.plus(EXPIRY);
         machine.commit(expire);
 
-        assertRejects(Reason.NODE_UNKNOWN, BOB, renew);
-        assertRejects(Reason.NOT_ALLOWED, TestStateMachine.peerActor(1), renew);
-        assertRejects(Reason.NOT_ALLOWED, ADMIN, renew);
-        assertRejects(Reason.NODE_WRONG_STATE, ADMIN, new RenewNode(FIRST));
+        assertRejects(ProblemType.NODE_UNKNOWN, BOB, renew);
+        assertRejects(ProblemType.NOT_ALLOWED, TestStateMachine.peerActor(1), renew);
+        assertRejects(ProblemType.NOT_ALLOWED, ADMIN, renew);
+        assertRejects(ProblemType.NODE_WRONG_STATE, ADMIN, new RenewNode(FIRST));
         machine.commit(ALICE, signIn(ALICE, STAFF));
         assertStates(EXPIRED);
 
         machine.commit(ALICE, renew);
-        assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, expire);
+        assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, expire);
         assertStates(ACTIVE);
     }
 
@@ -122,8 +122,8 @@ class UserHandlerTest extends AccessTestBase {
         machine.commit(recheck(refused ? null : TreePSet.empty()));
         assertStates(EXPIRED, ACTIVE);
         assertNull(machine.node(1).rotation());
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(3), 3)));
-        assertRejects(Reason.NOT_ALLOWED, ALICE, new RenewSignIn(FIRST));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(3), 3)));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, new RenewSignIn(FIRST));
 
         machine.commit(recheck(STAFF));
         assertStates(ACTIVE, ACTIVE);
@@ -148,8 +148,8 @@ class UserHandlerTest extends AccessTestBase {
         joinAs(ALICE, 1);
         Command refusal = recheck(null);
         Revision earlier = Objects.requireNonNull(user("alice").account()).signInRevision();
-        var rotated = new UserCheck(
-                ALICE.id(), earlier, ProviderAccount.CheckResult.CONFIRMED, null, Bytes.parseHex("0102"));
+        var rotated =
+                new UserCheck(ALICE.id(), earlier, ProviderAccount.CheckResult.CONFIRMED, null, Bytes.parseHex("0102"));
         machine.commit(ALICE, signIn(ALICE, STAFF));
         User newer = user("alice");
 
@@ -179,9 +179,9 @@ class UserHandlerTest extends AccessTestBase {
         for (int i = 0; i < ClusterLimits.MAX_OPEN_ENROLLMENTS; i++) {
             machine.commit(ALICE, enroll(2L + i));
         }
-        assertRejects(Reason.LIMIT_REACHED, ALICE, enroll(99));
+        assertRejects(ProblemType.LIMIT_REACHED, ALICE, enroll(99));
         machine.join(TokenId.of(2), 2).orThrow();
-        assertEquals(Reason.LIMIT_REACHED, reasonOf(machine.join(TokenId.of(3), 3)));
+        assertEquals(ProblemType.LIMIT_REACHED, reasonOf(machine.join(TokenId.of(3), 3)));
 
         machine.commit(ALICE, new RemoveNode(FIRST, "sold"));
         machine.join(TokenId.of(3), 3).orThrow();
@@ -189,17 +189,17 @@ class UserHandlerTest extends AccessTestBase {
 
     @Test
     void userWithoutARoleGainsNothingElse() {
-        assertRejects(Reason.NOT_ALLOWED, ALICE, signIn(ALICE, TreePSet.singleton("guests")));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, signIn(ALICE, TreePSet.singleton("guests")));
         joinAs(ALICE, 1);
-        assertRejects(Reason.NOT_ALLOWED, BOB, new RemoveNode(FIRST, "not mine"));
-        assertRejects(Reason.INVALID, ALICE, new EnrollNode(TokenId.of(9), NodeRole.MGMT));
+        assertRejects(ProblemType.NOT_ALLOWED, BOB, new RemoveNode(FIRST, "not mine"));
+        assertRejects(ProblemType.INVALID, ALICE, new EnrollNode(TokenId.of(9), NodeRole.MGMT));
         Stream.of(
                         grant(1, "db"),
                         createOwnedToken(9, null, null),
                         recheck(STAFF),
                         new RenameUser(ALICE.id(), "root"),
                         new RenameNode(FIRST, new NodeName("db")))
-                .forEach(command -> assertRejects(Reason.NOT_ALLOWED, ALICE, command));
+                .forEach(command -> assertRejects(ProblemType.NOT_ALLOWED, ALICE, command));
     }
 
     @Test
@@ -212,7 +212,7 @@ class UserHandlerTest extends AccessTestBase {
                         new TagNode(FIRST, TreePSet.singleton("group:dba")),
                         grant(1, "user:bob"),
                         setJoinRule("group:dba"))
-                .forEach(command -> assertRejects(Reason.INVALID, ADMIN, command));
+                .forEach(command -> assertRejects(ProblemType.INVALID, ADMIN, command));
     }
 
     @Test
@@ -226,7 +226,7 @@ class UserHandlerTest extends AccessTestBase {
         joinAs(impostor, 3);
         assertLinesMatch(
                 List.of("alice-[0-9a-f]{8}"), List.of(user(impostor.id()).name()));
-        assertRejects(Reason.NAME_TAKEN, ADMIN, new RenameUser(impostor.id(), "alice"));
+        assertRejects(ProblemType.NAME_TAKEN, ADMIN, new RenameUser(impostor.id(), "alice"));
     }
 
     @Test
@@ -234,7 +234,7 @@ class UserHandlerTest extends AccessTestBase {
         joinAs(ALICE, 1);
         joinAs(userActor("2", ALICE.id(), null), 2);
         assertEquals("1", user(ALICE.id()).subject());
-        assertRejects(Reason.INVALID, ADMIN, new RenameUser(BOB.id(), ALICE.id()));
+        assertRejects(ProblemType.INVALID, ADMIN, new RenameUser(BOB.id(), ALICE.id()));
     }
 
     @ParameterizedTest
@@ -260,7 +260,7 @@ class UserHandlerTest extends AccessTestBase {
                         new LinkUser("alice", "https://sso.example.net", "17"),
                         new SetNodeOwner(NodeId.of(2), "alice"),
                         new CreateOperator(credential(2, OperatorRole.VIEWER, null), "alice", null, null))
-                .forEach(command -> assertRejects(Reason.INVALID, ADMIN, command));
+                .forEach(command -> assertRejects(ProblemType.INVALID, ADMIN, command));
 
         machine.commit(ADMIN, new RenameUser(ALICE.id(), "alice"));
         machine.commit(allow("user:alice", "*"));

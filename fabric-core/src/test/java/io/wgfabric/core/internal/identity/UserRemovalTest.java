@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.identity;
 
-import static io.wgfabric.api.node.NodeState.ACTIVE;
-import static io.wgfabric.api.node.NodeState.QUARANTINED;
+import static io.wgfabric.api.internal.state.NodeState.ACTIVE;
+import static io.wgfabric.api.internal.state.NodeState.QUARANTINED;
 import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.internal.state.TestStateMachine.STAFF;
 import static io.wgfabric.core.internal.state.TestStateMachine.SYSTEM;
@@ -13,13 +13,13 @@ import static io.wgfabric.core.internal.state.TestStateMachine.userActor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
 import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
@@ -76,7 +76,7 @@ class UserRemovalTest extends AccessTestBase {
         assertEquals(Set.of(OperatorId.of(1)), machine.state.operators().keySet());
         assertNull(Objects.requireNonNull(user("alice").account()).refreshToken());
         for (long token : new long[] {4, 6, 7}) {
-            assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(token), 9)));
+            assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(token), 9)));
         }
         machine.join(TokenId.of(3), 9).orThrow();
     }
@@ -92,8 +92,8 @@ class UserRemovalTest extends AccessTestBase {
         machine.commit(ADMIN, REMOVE);
 
         assertStates(QUARANTINED);
-        assertRejects(Reason.NOT_ALLOWED, second, new ReleaseNode(FIRST));
-        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(1), 9)));
+        assertRejects(ProblemType.NOT_ALLOWED, second, new ReleaseNode(FIRST));
+        assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(1), 9)));
     }
 
     @Test
@@ -116,14 +116,14 @@ class UserRemovalTest extends AccessTestBase {
     void removedUserCanDoNothingUntilRestored() {
         joinAs(ALICE, 1);
         machine.commit(BOB, signIn(BOB, TreePSet.singleton("operators")));
-        assertRejects(Reason.NOT_ALLOWED, userActor("2", "bob", OperatorRole.OPERATOR), REMOVE);
+        assertRejects(ProblemType.NOT_ALLOWED, userActor("2", "bob", OperatorRole.OPERATOR), REMOVE);
         machine.commit(ADMIN, REMOVE);
         Command restore = new RestoreUser(ALICE.id());
         Stream.of(signIn(ALICE, STAFF), enroll(2), createOwnedToken(2, null, null), restore)
-                .forEach(command -> assertRejects(Reason.NOT_ALLOWED, ALICE_AS_ADMIN, command));
+                .forEach(command -> assertRejects(ProblemType.NOT_ALLOWED, ALICE_AS_ADMIN, command));
 
         machine.commit(ADMIN, restore);
-        assertRejects(Reason.NOT_ALLOWED, ALICE, enroll(2));
+        assertRejects(ProblemType.NOT_ALLOWED, ALICE, enroll(2));
         joinAs(ALICE, 2);
         assertStates(ACTIVE);
     }

@@ -7,20 +7,21 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.AddressStatus;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.ipam.AddressAllocationInfo.State;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
@@ -155,7 +156,7 @@ class AddressAllocationHandlerTest {
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.0/24", "10.0.0.0/30", "11.0.0.0/24", "10.1.0.0/31", "fd00::/40", "2001:db8::/64"})
     void rejectsOverlappingOrOutOfRangePool(String pool) {
-        assertEquals(Reason.INVALID, reasonOf(addPool(pool)));
+        assertEquals(ProblemType.INVALID, reasonOf(addPool(pool)));
         assertEquals(1, Objects.requireNonNull(machine.state.cluster()).pools().size());
     }
 
@@ -164,7 +165,7 @@ class AddressAllocationHandlerTest {
         for (int i = 1; i < ClusterLimits.MAX_POOLS; i++) {
             addPool("10." + i + ".0.0/16").orThrow();
         }
-        assertEquals(Reason.LIMIT_REACHED, reasonOf(addPool("10.200.0.0/16")));
+        assertEquals(ProblemType.LIMIT_REACHED, reasonOf(addPool("10.200.0.0/16")));
     }
 
     @ParameterizedTest
@@ -174,13 +175,12 @@ class AddressAllocationHandlerTest {
                 machine.state, new Operator(OperatorId.of(9), "other", role, Bytes.of(new byte[32])));
         Actor actor = new Actor(Actor.Kind.OPERATOR, OperatorId.of(9).text(), "");
 
-        boolean added = machine.apply(actor, new AddPool(Prefix.parse("10.9.0.0/24")))
+        boolean added =
+                machine.apply(actor, new AddPool(Prefix.parse("10.9.0.0/24"))) instanceof CommandOutcome.Accepted;
+        boolean reserved = machine.apply(actor, new ReserveAddress(Address.parse("10.0.0.9"), new NodeName("db-1")))
                 instanceof CommandOutcome.Accepted;
-        boolean reserved =
-                machine.apply(actor, new ReserveAddress(Address.parse("10.0.0.9"), new NodeName("db-1")))
-                        instanceof CommandOutcome.Accepted;
-        boolean released = machine.apply(actor, new ReleaseAddress(Address.parse("10.0.0.9")))
-                instanceof CommandOutcome.Accepted;
+        boolean released =
+                machine.apply(actor, new ReleaseAddress(Address.parse("10.0.0.9"))) instanceof CommandOutcome.Accepted;
 
         assertEquals(role == OperatorRole.ADMIN, added);
         assertEquals(role == OperatorRole.OPERATOR || role == OperatorRole.ADMIN, reserved);
@@ -190,11 +190,11 @@ class AddressAllocationHandlerTest {
     @Test
     void reservedAddressIsAllocatedOnlyToNamedNode() {
         reserve("10.0.0.1", "node7").orThrow();
-        assertEquals(AddressStatus.State.RESERVED, status("10.0.0.1").state());
+        assertEquals(State.RESERVED, status("10.0.0.1").state());
 
         assertEquals(addresses("10.0.0.2"), join(1));
         assertEquals(addresses("10.0.0.1"), joinByName(7));
-        assertEquals(AddressStatus.State.LEASED, status("10.0.0.1").state());
+        assertEquals(State.LEASED, status("10.0.0.1").state());
         assertEquals(new NodeName("node7"), status("10.0.0.1").reservedFor());
     }
 
@@ -215,14 +215,14 @@ class AddressAllocationHandlerTest {
         for (long node = 1; node <= 13; node++) {
             join(node);
         }
-        assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 19)));
+        assertEquals(ProblemType.POOL_EXHAUSTED, reasonOf(machine.join(token, 19)));
         assertEquals(addresses("10.0.0.14"), joinByName(20));
     }
 
     @Test
     void leasedAddressCanBeReservedOnlyForItsNode() {
         joinByName(1);
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node2")));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node2")));
         reserve("10.0.0.1", "node1").orThrow();
         assertEquals(
                 "address 10.0.0.1 is reserved for node node1; release it first with 'fabric ipam release 10.0.0.1'",
@@ -235,7 +235,7 @@ class AddressAllocationHandlerTest {
         reserve("10.0.0.5", "node1").orThrow();
         reserve("fd00:7::99", "node1").orThrow();
         reserve("10.0.0.5", "node1").orThrow();
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.6", "node1")));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.6", "node1")));
 
         assertEquals(addresses("10.0.0.5", "fd00:7::99"), joinByName(1));
     }
@@ -243,25 +243,25 @@ class AddressAllocationHandlerTest {
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.0", "10.0.0.15", "10.0.0.16", "192.0.2.1", "fd00::1"})
     void unallocatableAddressCannotBeReservedOrReleased(String address) {
-        assertEquals(Reason.INVALID, reasonOf(reserve(address, "node1")));
-        assertEquals(Reason.INVALID, reasonOf(release(address)));
+        assertEquals(ProblemType.INVALID, reasonOf(reserve(address, "node1")));
+        assertEquals(ProblemType.INVALID, reasonOf(release(address)));
     }
 
     @Test
     void releaseDeletesReservationOrEndsCooldown() {
         reserve("10.0.0.1", "node7").orThrow();
         release("10.0.0.1").orThrow();
-        assertEquals(AddressStatus.State.FREE, status("10.0.0.1").state());
+        assertEquals(State.FREE, status("10.0.0.1").state());
         assertEquals(addresses("10.0.0.1"), join(1));
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
 
         remove(1).orThrow();
-        assertEquals(AddressStatus.State.COOLDOWN, status("10.0.0.1").state());
+        assertEquals(State.COOLDOWN, status("10.0.0.1").state());
         assertEquals(
                 machine.state.time().plus(ClusterLimits.ADDRESS_COOLDOWN),
                 status("10.0.0.1").usableFrom());
         release("10.0.0.1").orThrow();
-        assertEquals(Reason.ADDRESS_UNKNOWN, reasonOf(release("10.0.0.1")));
+        assertEquals(ProblemType.ADDRESS_UNKNOWN, reasonOf(release("10.0.0.1")));
         assertEquals(addresses("10.0.0.1"), join(2));
     }
 
@@ -272,7 +272,7 @@ class AddressAllocationHandlerTest {
         remove(7).orThrow();
         release("10.0.0.1").orThrow();
 
-        assertEquals(AddressStatus.State.COOLDOWN, status("10.0.0.1").state());
+        assertEquals(State.COOLDOWN, status("10.0.0.1").state());
         assertEquals(addresses("10.0.0.2"), joinByName(7));
         release("10.0.0.1").orThrow();
         assertEquals(addresses("10.0.0.1"), join(8));
@@ -299,20 +299,20 @@ class AddressAllocationHandlerTest {
         machine.join(ephemeralToken, 1).orThrow();
         remove(1).orThrow();
 
-        assertEquals(AddressStatus.State.COOLDOWN, status("10.0.0.1").state());
+        assertEquals(State.COOLDOWN, status("10.0.0.1").state());
     }
 
     @Test
     void tokenHoldsFixedAddressUntilItsNodeJoins() {
         machine.commit(machine.createTokenWithAddress(2, Address.parse("10.0.0.1")));
-        assertEquals(AddressStatus.State.HELD, status("10.0.0.1").state());
+        assertEquals(State.HELD, status("10.0.0.1").state());
         assertEquals(TokenId.of(2), status("10.0.0.1").token());
 
         assertEquals(addresses("10.0.0.2"), join(1));
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node3")));
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node3")));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
         machine.assertRejects(
-                Reason.ADDRESS_TAKEN, SYSTEM, machine.createTokenWithAddress(3, Address.parse("10.0.0.1")));
+                ProblemType.ADDRESS_TAKEN, SYSTEM, machine.createTokenWithAddress(3, Address.parse("10.0.0.1")));
         machine.join(TokenId.of(2), 5).orThrow();
         assertEquals(addresses("10.0.0.1"), machine.node(5).addresses());
     }
@@ -326,7 +326,7 @@ class AddressAllocationHandlerTest {
         machine.commit(machine.createTokenWithAddress(3, Address.parse("10.0.0.2")));
         machine.now = machine.now.plus(Duration.ofHours(1));
         TokenId newToken = machine.token(4, NodeRole.PEER, 0);
-        assertEquals(AddressStatus.State.FREE, status("10.0.0.2").state());
+        assertEquals(State.FREE, status("10.0.0.2").state());
         for (long node = 20; node < 33; node++) {
             machine.join(newToken, node).orThrow();
         }
@@ -338,7 +338,7 @@ class AddressAllocationHandlerTest {
         reserve("10.0.0.5", "node5").orThrow();
         machine.commit(machine.createTokenWithAddress(2, Address.parse("10.0.0.5")));
 
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(machine.join(TokenId.of(2), 6)));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(machine.join(TokenId.of(2), 6)));
         machine.commit(new RevokeToken(TokenId.of(2), false));
         machine.join(namedToken(5, Address.parse("10.0.0.5")), 5).orThrow();
         assertEquals(addresses("10.0.0.5"), machine.node(5).addresses());
@@ -356,7 +356,7 @@ class AddressAllocationHandlerTest {
                 addresses("10.0.0.1", "10.0.0.2"),
                 view.addresses(null, 2).stream().map(AddressStatus::address).toList());
         assertEquals(
-                List.of(AddressStatus.State.RESERVED),
+                List.of(State.RESERVED),
                 view.addresses(Address.parse("10.0.0.2"), 2).stream()
                         .map(AddressStatus::state)
                         .toList());

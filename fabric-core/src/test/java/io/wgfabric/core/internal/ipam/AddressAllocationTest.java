@@ -5,7 +5,7 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
@@ -33,7 +33,7 @@ class AddressAllocationTest {
                 assertTrue(seen.add(address), "address allocated twice: " + address);
             }
         }
-        assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 99)));
+        assertEquals(ProblemType.POOL_EXHAUSTED, reasonOf(machine.join(token, 99)));
         assertEquals(14, machine.token(token).used());
     }
 
@@ -45,7 +45,7 @@ class AddressAllocationTest {
         machine.join(token, 2).orThrow();
         Address freed = machine.node(1).addresses().get(0);
         machine.commit(new RemoveNode(NodeId.of(1), "gone"));
-        assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
+        assertEquals(ProblemType.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
 
         machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOLDOWN);
         TokenId newToken = machine.token(2, NodeRole.PEER, 0);
@@ -66,6 +66,6 @@ class AddressAllocationTest {
     @ParameterizedTest
     @ValueSource(strings = {"8.8.8.0/24", "10.0.0.0/7", "10.0.0.0/31", "2001:db8::/64", "fd00::/32", "fc00::/64"})
     void rejectsPublicOrWronglySizedPool(String pool) {
-        new TestStateMachine().assertRejects(Reason.INVALID, SYSTEM, TestStateMachine.bootstrap(pool));
+        new TestStateMachine().assertRejects(ProblemType.INVALID, SYSTEM, TestStateMachine.bootstrap(pool));
     }
 }

@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
@@ -68,7 +68,7 @@ class PoolRemovalTest {
 
         assertEquals(List.of(FIRST), cluster().pools());
         assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
-        machine.assertRejects(Reason.ADDRESS_UNKNOWN, ADMIN, REMOVE);
+        machine.assertRejects(ProblemType.ADDRESS_UNKNOWN, ADMIN, REMOVE);
     }
 
     @Test
@@ -110,7 +110,7 @@ class PoolRemovalTest {
     @Test
     void requiresAnotherPool() {
         TestStateMachine empty = TestStateMachine.bootstrapped(POOL.toString());
-        empty.assertRejects(Reason.INVALID, ADMIN, REMOVE);
+        empty.assertRejects(ProblemType.INVALID, ADMIN, REMOVE);
     }
 
     private void assertInUse(String reason) {
@@ -128,10 +128,7 @@ class PoolRemovalTest {
 
     private void setGateways() {
         var settings = new GatewaySettings(TestStateMachine.key(100), "vpn", 51_822, List.of(POOL.at(1)));
-        machine.commit(
-                ADMIN,
-                new SetGateways(
-                        settings, List.of(NodeId.of(1)), sealing(), Bytes.parseHex("01"), false));
+        machine.commit(ADMIN, new SetGateways(settings, List.of(NodeId.of(1)), sealing(), Bytes.parseHex("01"), false));
     }
 
     private void addDevice(int number, Address address) {

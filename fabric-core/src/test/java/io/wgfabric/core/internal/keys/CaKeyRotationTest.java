@@ -5,7 +5,7 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
@@ -80,7 +80,7 @@ class CaKeyRotationTest {
         machine.commit(retire(SigningKeyType.NETMAP, 1));
         RotateSigningKey stale = rotation(2);
         assertEquals(
-                Reason.SIGNING_KEY_OUTDATED,
+                ProblemType.SIGNING_KEY_OUTDATED,
                 reasonOf(machine.apply(SYSTEM, stale)),
                 "a certificate for the previous netmap key must be rejected");
         machine.commit(new RotateSigningKey(
@@ -101,12 +101,12 @@ class CaKeyRotationTest {
     void rejectsConcurrentCaAndNetmapKeyRotation() {
         machine.commit(rotation(2));
         RotateSigningKey config = rotation(SigningKeyType.NETMAP, 2, null, null);
-        machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, config);
+        machine.assertRejects(ProblemType.SIGNING_KEY_OUTDATED, SYSTEM, config);
         machine.commit(activate(SigningKeyType.CA, 2));
-        machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, config);
+        machine.assertRejects(ProblemType.SIGNING_KEY_OUTDATED, SYSTEM, config);
         machine.commit(retire(SigningKeyType.CA, 1));
         machine.commit(config);
-        machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, rotation(3));
+        machine.assertRejects(ProblemType.SIGNING_KEY_OUTDATED, SYSTEM, rotation(3));
         machine.commit(rotation(SigningKeyType.TOKEN, 2, null, null));
     }
 
@@ -121,7 +121,7 @@ class CaKeyRotationTest {
 
         machine.commit(retire(SigningKeyType.CA, 1));
 
-        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 2)));
+        assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 2)));
         machine.join(newToken, 3).orThrow();
     }
 
@@ -138,7 +138,7 @@ class CaKeyRotationTest {
             rotation(SigningKeyType.NETMAP, 2, CROSS_CERT, SIGNER_CERT),
             rotation(SigningKeyType.TOKEN, 2, Bytes.of(new byte[0]), Bytes.of(new byte[0])),
         }) {
-            machine.assertRejects(Reason.INVALID, SYSTEM, invalid);
+            machine.assertRejects(ProblemType.INVALID, SYSTEM, invalid);
         }
         assertEquals("[]", machine.state.keyring().publicKeys().keySet().toString());
     }

@@ -7,13 +7,13 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
@@ -35,7 +35,7 @@ class KeyRotationHandlerTest {
         }
     }
 
-    private @Nullable Phase phase(long node) {
+    private @Nullable KeyRotationPhase phase(long node) {
         KeyRotation rotation = machine.node(node).rotation();
         return rotation == null ? null : rotation.phase();
     }
@@ -48,33 +48,33 @@ class KeyRotationHandlerTest {
         return machine.apply(peerActor(node), new PublishKey(NodeId.of(node), slot, key(keySeed)));
     }
 
-    private CommandOutcome advance(long node, Phase from, boolean abort) {
+    private CommandOutcome advance(long node, KeyRotationPhase from, boolean abort) {
         return machine.apply(SYSTEM, new AdvanceRotation(NodeId.of(node), from, abort));
     }
 
     @Test
     void rotationReplacesBothKeysPhaseByPhase() {
         rotate(1).orThrow();
-        assertEquals(Phase.REKEY_SPARE, phase(1));
+        assertEquals(KeyRotationPhase.REKEY_SPARE, phase(1));
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
-        assertEquals(Phase.MOVE_OUT, phase(1));
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(1));
         assertEquals(key(11), machine.node(1).keys().spare());
-        advance(1, Phase.MOVE_OUT, false).orThrow();
-        assertEquals(Phase.REKEY_MAIN, phase(1));
+        advance(1, KeyRotationPhase.MOVE_OUT, false).orThrow();
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase(1));
         publish(1, InterfaceSlot.MAIN, 12).orThrow();
-        assertEquals(Phase.MOVE_BACK, phase(1));
-        advance(1, Phase.MOVE_BACK, false).orThrow();
+        assertEquals(KeyRotationPhase.MOVE_BACK, phase(1));
+        advance(1, KeyRotationPhase.MOVE_BACK, false).orThrow();
         assertNull(phase(1));
         assertEquals(key(12), machine.node(1).keys().main());
     }
 
     @Test
     void rejectsKeyPublishedInWrongPhase() {
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 11)));
+        assertEquals(ProblemType.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 11)));
         rotate(1).orThrow();
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 11)));
+        assertEquals(ProblemType.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 11)));
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 12)));
+        assertEquals(ProblemType.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 12)));
     }
 
     @Test
@@ -82,12 +82,12 @@ class KeyRotationHandlerTest {
         rotate(1).orThrow();
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
         rotate(2).orThrow();
-        assertEquals(Phase.WAITING, phase(2));
-        advance(1, Phase.MOVE_OUT, false).orThrow();
+        assertEquals(KeyRotationPhase.WAITING, phase(2));
+        advance(1, KeyRotationPhase.MOVE_OUT, false).orThrow();
         publish(1, InterfaceSlot.MAIN, 12).orThrow();
-        assertEquals(Phase.WAITING, phase(2));
-        advance(1, Phase.MOVE_BACK, false).orThrow();
-        assertEquals(Phase.REKEY_SPARE, phase(2));
+        assertEquals(KeyRotationPhase.WAITING, phase(2));
+        advance(1, KeyRotationPhase.MOVE_BACK, false).orThrow();
+        assertEquals(KeyRotationPhase.REKEY_SPARE, phase(2));
     }
 
     @Test
@@ -95,10 +95,10 @@ class KeyRotationHandlerTest {
         rotate(1).orThrow();
         rotate(2).orThrow();
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
-        assertEquals(Phase.READY, phase(1));
+        assertEquals(KeyRotationPhase.READY, phase(1));
         publish(2, InterfaceSlot.SPARE, 21).orThrow();
-        assertEquals(Phase.MOVE_OUT, phase(1));
-        assertEquals(Phase.MOVE_OUT, phase(2));
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(1));
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(2));
     }
 
     @Test
@@ -106,19 +106,19 @@ class KeyRotationHandlerTest {
         rotate(1).orThrow();
         rotate(2).orThrow();
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
-        advance(2, Phase.REKEY_SPARE, true).orThrow();
+        advance(2, KeyRotationPhase.REKEY_SPARE, true).orThrow();
         assertNull(phase(2));
-        assertEquals(Phase.MOVE_OUT, phase(1));
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase(1));
     }
 
     @Test
     void abortedRotationReturnsToMainInterface() {
         rotate(1).orThrow();
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
-        advance(1, Phase.MOVE_OUT, true).orThrow();
-        assertEquals(Phase.MOVE_BACK, phase(1));
+        advance(1, KeyRotationPhase.MOVE_OUT, true).orThrow();
+        assertEquals(KeyRotationPhase.MOVE_BACK, phase(1));
         assertEquals(TestStateMachine.keys(1).main(), machine.node(1).keys().main());
-        advance(1, Phase.MOVE_BACK, false).orThrow();
+        advance(1, KeyRotationPhase.MOVE_BACK, false).orThrow();
         assertNull(phase(1));
     }
 
@@ -128,15 +128,15 @@ class KeyRotationHandlerTest {
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
         rotate(2).orThrow();
         machine.commit(new RemoveNode(NodeId.of(1), "gone"));
-        assertEquals(Phase.REKEY_SPARE, phase(2));
+        assertEquals(KeyRotationPhase.REKEY_SPARE, phase(2));
     }
 
     @Test
     void rejectsDuplicatePhaseAdvance() {
         rotate(1).orThrow();
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
-        advance(1, Phase.MOVE_OUT, false).orThrow();
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(advance(1, Phase.MOVE_OUT, false)));
+        advance(1, KeyRotationPhase.MOVE_OUT, false).orThrow();
+        assertEquals(ProblemType.ROTATION_WRONG_PHASE, reasonOf(advance(1, KeyRotationPhase.MOVE_OUT, false)));
     }
 
     @Test
@@ -144,6 +144,6 @@ class KeyRotationHandlerTest {
         rotate(1).orThrow();
         CommandOutcome outcome =
                 machine.apply(peerActor(2), new PublishKey(NodeId.of(1), InterfaceSlot.SPARE, key(11)));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(outcome));
     }
 }

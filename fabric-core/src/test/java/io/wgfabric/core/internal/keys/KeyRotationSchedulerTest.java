@@ -11,9 +11,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetPresharedKeys;
@@ -48,7 +47,7 @@ class KeyRotationSchedulerTest {
                     Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
                             .build());
         }
-        commands.commit(new SetMeshSettings(new MeshSettings(Topology.MESH, MONTH)));
+        commands.commit(new SetMeshSettings(MeshSettings.DEFAULT.withRotateEvery(MONTH)));
     }
 
     private List<NodeId> due(Instant now) {

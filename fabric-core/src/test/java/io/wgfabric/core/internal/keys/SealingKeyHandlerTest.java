@@ -4,17 +4,17 @@ import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.SealingKeyState;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
@@ -64,9 +64,9 @@ class SealingKeyHandlerTest {
         return new RotateSealingKey(generation, secrets("token-key", "ca-key"), wrapped);
     }
 
-    private Reason rejectionReason(Command command) {
+    private ProblemType rejectionReason(Command command) {
         SealingKeyState before = machine.state.keyring().sealing();
-        Reason reason = reasonOf(machine.apply(ADMIN, command));
+        ProblemType reason = reasonOf(machine.apply(ADMIN, command));
         assertEquals(before, machine.state.keyring().sealing());
         assertEquals(OLD_SECRET, machine.state.keyring().secrets().get("token-key"));
         return reason;
@@ -86,16 +86,16 @@ class SealingKeyHandlerTest {
 
     @Test
     void rejectsNonConsecutiveGeneration() {
-        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(1, 1, 2)));
-        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(3, 1, 2)));
+        assertEquals(ProblemType.SEALING_OUTDATED, rejectionReason(rotation(1, 1, 2)));
+        assertEquals(ProblemType.SEALING_OUTDATED, rejectionReason(rotation(3, 1, 2)));
     }
 
     @Test
     void keyMustBeWrappedForExactlyTheActiveManagers() {
-        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1)));
-        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2, 3)));
+        assertEquals(ProblemType.SEALING_OUTDATED, rejectionReason(rotation(2, 1)));
+        assertEquals(ProblemType.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2, 3)));
         machine.commit(new QuarantineNode(NodeId.of(2), "lost"));
-        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2)));
+        assertEquals(ProblemType.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2)));
         machine.commit(ADMIN, rotation(2, 1));
     }
 
@@ -104,13 +104,13 @@ class SealingKeyHandlerTest {
         SortedMap<NodeId, Bytes> wrapped = rotation(2, 1, 2).wrapped();
         for (SortedMap<String, Bytes> mismatched :
                 List.of(secrets("token-key"), secrets("token-key", "ca-key", "more"))) {
-            assertEquals(Reason.INVALID, rejectionReason(new RotateSealingKey(2, mismatched, wrapped)));
+            assertEquals(ProblemType.INVALID, rejectionReason(new RotateSealingKey(2, mismatched, wrapped)));
         }
         SortedMap<String, Bytes> invalidSecrets = secrets("token-key", "ca-key");
         invalidSecrets.put("token-key", Bytes.of(new byte[0]));
-        assertEquals(Reason.INVALID, rejectionReason(new RotateSealingKey(2, invalidSecrets, wrapped)));
+        assertEquals(ProblemType.INVALID, rejectionReason(new RotateSealingKey(2, invalidSecrets, wrapped)));
         invalidSecrets.put("token-key", Bytes.of(new byte[8193]));
-        assertEquals(Reason.INVALID, rejectionReason(new RotateSealingKey(2, invalidSecrets, wrapped)));
+        assertEquals(ProblemType.INVALID, rejectionReason(new RotateSealingKey(2, invalidSecrets, wrapped)));
     }
 
     @Test
@@ -120,7 +120,7 @@ class SealingKeyHandlerTest {
         Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator, rotation(2, 1, 2));
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, rotation(2, 1, 2));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, operator, rotation(2, 1, 2));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, manager, rotation(2, 1, 2));
     }
 }

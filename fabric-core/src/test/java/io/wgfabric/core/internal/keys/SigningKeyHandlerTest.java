@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
@@ -85,22 +85,22 @@ class SigningKeyHandlerTest {
 
         machine.commit(ADMIN, retire(1));
 
-        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 1)));
+        assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 1)));
         machine.join(newToken, 2).orThrow();
     }
 
     @Test
     void rejectsRepeatedOrOutOfOrderSteps() {
         for (Command command : new Command[] {activate(1), activate(2), retire(1), rotate(1), rotate(3)}) {
-            machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, command);
+            machine.assertRejects(ProblemType.SIGNING_KEY_OUTDATED, SYSTEM, command);
         }
         machine.commit(ADMIN, rotate(2));
         for (Command command : new Command[] {rotate(2), rotate(3), retire(1), activate(1), activate(3)}) {
-            machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, command);
+            machine.assertRejects(ProblemType.SIGNING_KEY_OUTDATED, SYSTEM, command);
         }
         machine.commit(activate(2));
         for (Command command : new Command[] {rotate(3), activate(2), retire(2)}) {
-            machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, command);
+            machine.assertRejects(ProblemType.SIGNING_KEY_OUTDATED, SYSTEM, command);
         }
         assertGenerations(1, 2, 2);
     }
@@ -109,16 +109,16 @@ class SigningKeyHandlerTest {
     void rejectsSecretWithWrongSealingGeneration() {
         Command command = new RotateSigningKey(SigningKeyType.TOKEN, 2, 2, KEY_BYTES, KEY_BYTES);
 
-        machine.assertRejects(Reason.SEALING_OUTDATED, ADMIN, command);
+        machine.assertRejects(ProblemType.SEALING_OUTDATED, ADMIN, command);
     }
 
     @Test
     void rejectsEmptyOrOversizedKeys() {
         for (Bytes invalid : new Bytes[] {Bytes.of(new byte[0]), Bytes.of(new byte[8193])}) {
             machine.assertRejects(
-                    Reason.INVALID, ADMIN, new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, invalid, KEY_BYTES));
+                    ProblemType.INVALID, ADMIN, new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, invalid, KEY_BYTES));
             machine.assertRejects(
-                    Reason.INVALID, ADMIN, new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, KEY_BYTES, invalid));
+                    ProblemType.INVALID, ADMIN, new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, KEY_BYTES, invalid));
         }
         assertFalse(machine.state.keyring().secrets().containsKey("token-key-2"));
     }
@@ -126,10 +126,10 @@ class SigningKeyHandlerTest {
     @Test
     void rotationRequiresAdminAndActivationRequiresSystem() {
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, rotate(2));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, manager, rotate(2));
         machine.commit(ADMIN, rotate(2));
-        machine.assertRejects(Reason.NOT_ALLOWED, ADMIN, activate(2));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, ADMIN, activate(2));
         machine.commit(activate(2));
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, retire(1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, manager, retire(1));
     }
 }

@@ -10,15 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -71,13 +71,12 @@ class FeatureLevelTest {
         join(2, 1).orThrow();
 
         CommandOutcome early = raise(2);
-        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(early));
+        assertEquals(ProblemType.LEVEL_TOO_LOW, reasonOf(early));
         assertEquals("upgrade the managers node2 first", messageOf(early));
         assertEquals(1, level());
 
         Node outdated = machine.node(2);
-        UpdateNode upgraded =
-                new UpdateNode(outdated.id(), outdated.endpoints(), services(2));
+        UpdateNode upgraded = new UpdateNode(outdated.id(), outdated.endpoints(), services(2));
         machine.commit(new Actor(Actor.Kind.MANAGER, outdated.id().text(), ""), upgraded);
         assertEquals(
                 List.of(new Event.FeatureLevelRaised(2)), raise(2).orThrow().events());
@@ -92,8 +91,8 @@ class FeatureLevelTest {
     void featureLevelNeverDecreases() {
         raise(2).orThrow();
 
-        assertEquals(Reason.INVALID, reasonOf(raise(2)));
-        assertEquals(Reason.INVALID, reasonOf(raise(1)));
+        assertEquals(ProblemType.INVALID, reasonOf(raise(2)));
+        assertEquals(ProblemType.INVALID, reasonOf(raise(1)));
         assertEquals(2, level());
     }
 
@@ -102,7 +101,7 @@ class FeatureLevelTest {
         join(1, 2).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, new RaiseFeatureLevel(2));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, manager, new RaiseFeatureLevel(2));
     }
 
     @Test
@@ -110,7 +109,7 @@ class FeatureLevelTest {
         raise(2).orThrow();
 
         CommandOutcome rejected = join(1, 1);
-        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
+        assertEquals(ProblemType.LEVEL_TOO_LOW, reasonOf(rejected));
         assertTrue(messageOf(rejected).contains("install a newer version"));
         assertEquals(0, machine.token(token).used());
         join(2, 2).orThrow();
@@ -131,10 +130,9 @@ class FeatureLevelTest {
         raise(2).orThrow();
         Node node = machine.node(1);
 
-        CommandOutcome rejected =
-                machine.apply(SYSTEM, new UpdateNode(node.id(), node.endpoints(), services(1)));
+        CommandOutcome rejected = machine.apply(SYSTEM, new UpdateNode(node.id(), node.endpoints(), services(1)));
 
-        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
+        assertEquals(ProblemType.LEVEL_TOO_LOW, reasonOf(rejected));
         assertEquals(2, Objects.requireNonNull(machine.node(1).services()).maxFeatureLevel());
     }
 
@@ -152,7 +150,7 @@ class FeatureLevelTest {
         CommandHandlerResult result =
                 FeatureLevelUpgradeHandler.validate(ClusterStateFixtures.transaction(machine.state), "subject", next);
 
-        assertEquals(Reason.LEVEL_TOO_LOW, Objects.requireNonNull(result).reason());
+        assertEquals(ProblemType.LEVEL_TOO_LOW, Objects.requireNonNull(result).reason());
         assertTrue(result.message().toString().endsWith("these managers: node2"), result.message()::toString);
         machine.commit(new RemoveNode(NodeId.of(2), "outdated"));
         raise(2).orThrow();
@@ -202,9 +200,7 @@ class FeatureLevelTest {
         try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START, 1)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             // An outdated replica may dry-run the command against its own state, but must not apply it.
-            assertThrows(
-                    CompletionException.class,
-                    () -> submitTo(fabric, SYSTEM, "level", new RaiseFeatureLevel(2)));
+            assertThrows(CompletionException.class, () -> submitTo(fabric, SYSTEM, "level", new RaiseFeatureLevel(2)));
 
             String message =
                     String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());

@@ -10,14 +10,14 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
 import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
@@ -154,8 +154,8 @@ class ManagerSuccessionTest {
     @Test
     void successorOfAGatewayLeavesTheDevicesPortFree() {
         Node old = machine.node(2);
-        machine.commit(new UpdateNode(
-                OLD, new NodeEndpoints(old.endpoints().addresses(), 51_830, 51_831), old.services()));
+        machine.commit(
+                new UpdateNode(OLD, new NodeEndpoints(old.endpoints().addresses(), 51_830, 51_831), old.services()));
         var settings = new GatewaySettings(TestStateMachine.key(100), "vpn", 51_820, List.of());
         machine.commit(new SetGateways(
                 settings, List.of(OLD), machine.state.keyring().sealing().generation(), Bytes.of(new byte[9]), false));

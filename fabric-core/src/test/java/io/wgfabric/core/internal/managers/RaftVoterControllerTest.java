@@ -4,14 +4,14 @@ import static io.wgfabric.core.DynamicProxyStubs.stub;
 import static io.wgfabric.core.internal.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;

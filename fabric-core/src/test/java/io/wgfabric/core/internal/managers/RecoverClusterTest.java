@@ -8,19 +8,19 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
@@ -107,16 +107,16 @@ class RecoverClusterTest {
 
         CommandOutcome outcome = machine.apply(new Actor(kind, id, ""), recover(2, 1));
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(outcome));
         assertEquals(1, epoch());
     }
 
     @Test
     void acceptsOnlyALaterEpochWithinTheLimit() {
-        machine.assertRejects(Reason.INVALID, SYSTEM, recover(1, 1));
-        machine.assertRejects(Reason.INVALID, SYSTEM, recover(2 + ClusterLimits.MAX_EPOCH_STEP, 1));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, recover(1, 1));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, recover(2 + ClusterLimits.MAX_EPOCH_STEP, 1));
         machine.commit(recover(2, 1));
-        machine.assertRejects(Reason.INVALID, SYSTEM, recover(2, 1));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, recover(2, 1));
         machine.commit(recover(7, 1));
         assertEquals(7, epoch());
     }
@@ -134,15 +134,15 @@ class RecoverClusterTest {
     void survivorMustBeActiveManager() {
         machine.commit(new QuarantineNode(NodeId.of(2), "lost"));
 
-        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, recover(2, 2));
-        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, recover(2, 8));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, recover(2, 2));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, recover(2, 8));
     }
 
     @Test
     void rejectsOverlongReason() {
         Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(ClusterLimits.MAX_REASON_LENGTH + 1));
 
-        machine.assertRejects(Reason.INVALID, SYSTEM, command);
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, command);
     }
 
     @Test
@@ -150,15 +150,15 @@ class RecoverClusterTest {
         machine.commit(new RotateNodeKey(NodeId.of(2)));
         machine.commit(new PublishKey(NodeId.of(2), InterfaceSlot.SPARE, TestStateMachine.key(1)));
         machine.commit(new RotateNodeKey(NodeId.of(8)));
-        assertEquals(KeyRotation.Phase.WAITING, phase(8));
+        assertEquals(KeyRotationPhase.WAITING, phase(8));
 
         machine.commit(recover(2, 1));
 
-        assertEquals(KeyRotation.Phase.REKEY_SPARE, phase(8));
+        assertEquals(KeyRotationPhase.REKEY_SPARE, phase(8));
         assertNull(machine.node(1).rotation());
     }
 
-    private KeyRotation.Phase phase(long node) {
+    private KeyRotationPhase phase(long node) {
         return Objects.requireNonNull(machine.node(node).rotation()).phase();
     }
 
@@ -166,13 +166,13 @@ class RecoverClusterTest {
     void onlyFirstManagerAfterRestoreJoinsWithoutToken() {
         machine.commit(new RemoveNode(NodeId.of(8), "left"));
         JoinNode first = joinWithoutToken(77);
-        machine.assertRejects(Reason.NOT_ALLOWED, SYSTEM, first);
+        machine.assertRejects(ProblemType.NOT_ALLOWED, SYSTEM, first);
 
         machine.commit(recover(2, 77));
         machine.commit(first);
 
         assertNotNull(machine.node(77).services());
-        machine.assertRejects(Reason.NOT_ALLOWED, SYSTEM, joinWithoutToken(78));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, SYSTEM, joinWithoutToken(78));
         assertFalse(machine.state.managers().isEmpty());
     }
 

@@ -7,16 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.PresharedKeyState;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
@@ -71,12 +71,12 @@ class PresharedKeyHandlerTest {
     private void rotate(long node) {
         machine.commit(new RotateNodeKey(NodeId.of(node)));
         publish(node, InterfaceSlot.SPARE);
-        advance(node, KeyRotation.Phase.MOVE_OUT);
+        advance(node, KeyRotationPhase.MOVE_OUT);
         publish(node, InterfaceSlot.MAIN);
-        advance(node, KeyRotation.Phase.MOVE_BACK);
+        advance(node, KeyRotationPhase.MOVE_BACK);
     }
 
-    private void advance(long node, KeyRotation.Phase from) {
+    private void advance(long node, KeyRotationPhase from) {
         machine.commit(new AdvanceRotation(NodeId.of(node), from, false));
     }
 
@@ -101,7 +101,7 @@ class PresharedKeyHandlerTest {
         publish(1, InterfaceSlot.SPARE);
         assertEquals(List.of(0, 1), generations(1));
         disable(1).orThrow();
-        advance(1, KeyRotation.Phase.MOVE_OUT);
+        advance(1, KeyRotationPhase.MOVE_OUT);
         publish(1, InterfaceSlot.MAIN);
         assertEquals(List.of(0, 1), generations(1));
         assertEquals(new PresharedKeyState(1, false), pskState());
@@ -139,11 +139,11 @@ class PresharedKeyHandlerTest {
 
     @Test
     void rejectsStaleGenerationOrOversizedSecret() {
-        assertEquals(Reason.SEALING_OUTDATED, reasonOf(enable(2)));
-        machine.assertRejects(Reason.SEALING_OUTDATED, SYSTEM, new SetPresharedKeys(1, 2, SECRET));
-        machine.assertRejects(Reason.INVALID, SYSTEM, new SetPresharedKeys(1, 1, Bytes.of(new byte[8193])));
+        assertEquals(ProblemType.SEALING_OUTDATED, reasonOf(enable(2)));
+        machine.assertRejects(ProblemType.SEALING_OUTDATED, SYSTEM, new SetPresharedKeys(1, 2, SECRET));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, new SetPresharedKeys(1, 1, Bytes.of(new byte[8193])));
         enable(1).orThrow();
-        assertEquals(Reason.SEALING_OUTDATED, reasonOf(disable(2)));
+        assertEquals(ProblemType.SEALING_OUTDATED, reasonOf(disable(2)));
         assertEquals(new PresharedKeyState(1, true), pskState());
     }
 
@@ -151,7 +151,7 @@ class PresharedKeyHandlerTest {
     void nodesAndTokensCannotEnablePsks() {
         for (Actor.Kind kind : List.of(Actor.Kind.PEER, Actor.Kind.MANAGER, Actor.Kind.TOKEN)) {
             Actor actor = new Actor(kind, NodeId.of(1).text(), "");
-            machine.assertRejects(Reason.NOT_ALLOWED, actor, new SetPresharedKeys(1, 1, SECRET));
+            machine.assertRejects(ProblemType.NOT_ALLOWED, actor, new SetPresharedKeys(1, 1, SECRET));
         }
     }
 

@@ -6,19 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -71,14 +71,14 @@ class NameGuardTest {
         var groups = new TreeMap<>(Map.of("staff", List.of(PolicySelector.parse("node:db"))));
         return List.of(
                 allow("node:db"),
-                new SetPolicy(new AccessPolicy(groups, List.of(), null)),
+                new SetPolicy(new AccessPolicy(groups, List.of(), List.of())),
                 new ReserveAddress(ADDRESS, DB),
                 addRecord(new NodeName("orders"), "db"));
     }
 
     private static Command allow(String source) {
         AccessRule rule = new AccessRule(List.of(PolicySelector.parse(source)), List.of(PolicySelector.ANY), null);
-        return new SetPolicy(new AccessPolicy(null, List.of(rule), null));
+        return new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of()));
     }
 
     private static Command addRecord(NodeName name, String target) {
@@ -152,7 +152,7 @@ class NameGuardTest {
     }
 
     /** Asserts that a command is rejected and changes nothing, which includes the uses of tokens. */
-    private void assertRejected(Reason reason, Command command) {
+    private void assertRejected(ProblemType reason, Command command) {
         FabricState before = machine.state;
         machine.assertRejects(reason, TestStateMachine.SYSTEM, command);
         assertEquals(before, ClusterStateFixtures.withoutBookkeeping(machine.state, before));
@@ -174,7 +174,7 @@ class NameGuardTest {
                         addRecord(name, "192.0.2.9"),
                         new ChangeDns("vpn." + text, List.of(), List.of()),
                         new SetDnsUpstream(new DnsUpstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
-                .forEach(command -> assertRejected(Reason.INVALID, command));
+                .forEach(command -> assertRejected(ProblemType.INVALID, command));
         assertImportRenames(name);
         machine.commit(join(guests, 2, new NodeName(text + "-1")));
     }
@@ -183,15 +183,15 @@ class NameGuardTest {
     @MethodSource("references")
     void nameNeedsApprovalBeforeReferenceAndStaysProtectedAfterRemoval(Command reference) {
         machine.commit(join(guests, 1, DB));
-        assertRejected(Reason.NODE_WRONG_STATE, reference);
-        machine.assertRejects(Reason.NOT_ALLOWED, TestStateMachine.peerActor(1), new ApproveNode(FIRST));
+        assertRejected(ProblemType.NODE_WRONG_STATE, reference);
+        machine.assertRejects(ProblemType.NOT_ALLOWED, TestStateMachine.peerActor(1), new ApproveNode(FIRST));
         machine.commit(ADMIN, new ApproveNode(FIRST));
         machine.commit(reference);
 
         machine.commit(new RemoveNode(FIRST, "lost"));
 
-        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, DB));
-        assertRejected(Reason.NOT_ALLOWED, addDevice(token(NodeRole.DEVICE, null, false), DB));
+        assertRejected(ProblemType.NOT_ALLOWED, join(guests, 2, DB));
+        assertRejected(ProblemType.NOT_ALLOWED, addDevice(token(NodeRole.DEVICE, null, false), DB));
         assertImportRenames(DB);
         machine.commit(join(token(NodeRole.PEER, DB, false), 2, new NodeName("localhost")));
         assertEquals(DB, machine.node(2).name());
@@ -207,8 +207,8 @@ class NameGuardTest {
         machine.commit(new RenameNode(FIRST, renamed));
         machine.commit(new RemoveNode(FIRST, "reinstallation"));
 
-        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, DB));
-        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, renamed));
+        assertRejected(ProblemType.NOT_ALLOWED, join(guests, 2, DB));
+        assertRejected(ProblemType.NOT_ALLOWED, join(guests, 2, renamed));
         machine.commit(join(guests, 2, host));
         machine.commit(join(token(NodeRole.PEER, DB, false), 3, DB));
     }
@@ -222,7 +222,7 @@ class NameGuardTest {
             machine.commit(new RenameNode(FIRST, new NodeName("db-" + i)));
         }
 
-        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, new NodeName("db-0")));
+        assertRejected(ProblemType.NOT_ALLOWED, join(guests, 2, new NodeName("db-0")));
         machine.commit(join(guests, 2, DB));
     }
 
@@ -231,7 +231,7 @@ class NameGuardTest {
         machine.commit(allow("node:db"));
 
         for (int i = 0; i < ClusterLimits.MAX_POLICY_VERSIONS; i++) {
-            assertRejected(Reason.NOT_ALLOWED, join(guests, 2, DB));
+            assertRejected(ProblemType.NOT_ALLOWED, join(guests, 2, DB));
             machine.commit(allow("tag:db"));
         }
         machine.commit(join(guests, 2, DB));
@@ -241,7 +241,7 @@ class NameGuardTest {
     void tokenProtectsItsNameAndAssignsItToDevice() {
         TokenId token = token(NodeRole.DEVICE, DB, false);
 
-        assertRejected(Reason.NOT_ALLOWED, join(guests, 1, DB));
+        assertRejected(ProblemType.NOT_ALLOWED, join(guests, 1, DB));
         machine.commit(addDevice(token, new NodeName("phone")));
 
         assertEquals(DB, machine.node(50).name());
@@ -253,7 +253,7 @@ class NameGuardTest {
         machine.commit(new ReserveAddress(ADDRESS, DB));
         TokenId token = token(NodeRole.PEER, null, true);
         machine.commit(join(token, 1, DB));
-        assertRejected(Reason.NODE_WRONG_STATE, new RenameNode(FIRST, new NodeName("guest")));
+        assertRejected(ProblemType.NODE_WRONG_STATE, new RenameNode(FIRST, new NodeName("guest")));
 
         machine.commit(new RevokeToken(token, true));
         machine.commit(allow("node:db"));
@@ -270,7 +270,7 @@ class NameGuardTest {
         machine.commit(join(guests, 1, DB));
         machine.commit(new QuarantineNode(FIRST, "suspicious", Duration.ofMinutes(1)));
 
-        assertRejected(Reason.NODE_WRONG_STATE, allow("node:db"));
+        assertRejected(ProblemType.NODE_WRONG_STATE, allow("node:db"));
     }
 
     @Test

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
@@ -86,29 +86,27 @@ class NodeApprovalTest {
         assertEquals("approved", node.status().cause());
         assertEquals(OPERATOR, node.status().by());
         assertTrue(isInNetmap(1));
-        machine.assertRejects(Reason.NODE_WRONG_STATE, OPERATOR, new ApproveNode(NodeId.of(1)));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, OPERATOR, new ApproveNode(NodeId.of(1)));
     }
 
     @Test
     void pendingNodeCannotApproveItself() {
         joinPending();
         Actor self = peerActor(1);
-        machine.assertRejects(Reason.NOT_ALLOWED, self, new ApproveNode(NodeId.of(1)));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, self, new ApproveNode(NodeId.of(1)));
         machine.assertRejects(
-                Reason.NOT_ALLOWED,
-                new Actor(Actor.Kind.TOKEN, token.text(), ""),
-                new ApproveNode(NodeId.of(1)));
-        machine.assertRejects(Reason.NODE_WRONG_STATE, self, new RotateNodeKey(NodeId.of(1)));
+                ProblemType.NOT_ALLOWED, new Actor(Actor.Kind.TOKEN, token.text(), ""), new ApproveNode(NodeId.of(1)));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, self, new RotateNodeKey(NodeId.of(1)));
         assertTrue(machine.node(1).isPending());
     }
 
     @Test
     void pendingNodeCanBeRemovedButNotQuarantinedOrReleased() {
         joinPending();
-        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, new QuarantineNode(NodeId.of(1), "odd"));
-        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, new ReleaseNode(NodeId.of(1)));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, new QuarantineNode(NodeId.of(1), "odd"));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, new ReleaseNode(NodeId.of(1)));
         machine.commit(new RemoveNode(NodeId.of(1), "unrecognized node"));
-        machine.assertRejects(Reason.NODE_UNKNOWN, SYSTEM, new ApproveNode(NodeId.of(1)));
+        machine.assertRejects(ProblemType.NODE_UNKNOWN, SYSTEM, new ApproveNode(NodeId.of(1)));
     }
 
     @Test
@@ -116,12 +114,12 @@ class NodeApprovalTest {
         joinPending();
         machine.commit(new RevokeToken(token, true));
         assertTrue(machine.node(1).isQuarantined());
-        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, new ApproveNode(NodeId.of(1)));
+        machine.assertRejects(ProblemType.NODE_WRONG_STATE, SYSTEM, new ApproveNode(NodeId.of(1)));
     }
 
     @Test
     void managerTokenCannotRequireApproval() {
-        assertEquals(Reason.INVALID, reasonOf(createApprovalToken(NodeRole.MGMT)));
+        assertEquals(ProblemType.INVALID, reasonOf(createApprovalToken(NodeRole.MGMT)));
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -41,7 +41,7 @@ class NodeCommandHandlerTest {
         machine.join(token, 2).orThrow();
     }
 
-    private Reason rejectionReason(Command command) {
+    private ProblemType rejectionReason(Command command) {
         return TestStateMachine.reasonOf(machine.apply(TestStateMachine.SYSTEM, command));
     }
 
@@ -59,17 +59,17 @@ class NodeCommandHandlerTest {
         assertEquals(address, machine.node(1).addresses().get(0));
         assertEquals(machine.node(1), machine.state.find(new NodeName("web-1")).orElseThrow());
         assertTrue(machine.state.find(new NodeName("node1")).isEmpty());
-        assertEquals(Reason.ADDRESS_TAKEN, rejectionReason(new ReserveAddress(address, new NodeName("node1"))));
+        assertEquals(ProblemType.ADDRESS_TAKEN, rejectionReason(new ReserveAddress(address, new NodeName("node1"))));
         machine.commit(rename(2, "node1"));
     }
 
     @Test
     void rejectsRenameToTakenOrReservedName() {
-        assertEquals(Reason.NAME_TAKEN, rejectionReason(rename(1, "node2")));
-        assertEquals(Reason.INVALID, rejectionReason(rename(1, NodeId.of(2).text())));
-        assertEquals(Reason.NODE_UNKNOWN, rejectionReason(rename(3, "web-1")));
+        assertEquals(ProblemType.NAME_TAKEN, rejectionReason(rename(1, "node2")));
+        assertEquals(ProblemType.INVALID, rejectionReason(rename(1, NodeId.of(2).text())));
+        assertEquals(ProblemType.NODE_UNKNOWN, rejectionReason(rename(3, "web-1")));
         machine.commit(new ReserveAddress(Address.parse("10.80.0.99"), new NodeName("db-1")));
-        assertEquals(Reason.ADDRESS_TAKEN, rejectionReason(rename(1, "db-1")));
+        assertEquals(ProblemType.ADDRESS_TAKEN, rejectionReason(rename(1, "db-1")));
         machine.commit(rename(1, "node1"));
     }
 
@@ -110,8 +110,8 @@ class NodeCommandHandlerTest {
         assertEquals(new TreeSet<>(List.of("web")), machine.node(1).tags());
         TreeSet<String> tooManyTags = new TreeSet<>();
         IntStream.range(0, 17).forEach(i -> tooManyTags.add("t" + i));
-        assertEquals(Reason.INVALID, rejectionReason(new TagNode(NodeId.of(1), tooManyTags)));
-        assertEquals(Reason.INVALID, rejectionReason(new TagNode(NodeId.of(1), new TreeSet<>(List.of("a b")))));
+        assertEquals(ProblemType.INVALID, rejectionReason(new TagNode(NodeId.of(1), tooManyTags)));
+        assertEquals(ProblemType.INVALID, rejectionReason(new TagNode(NodeId.of(1), new TreeSet<>(List.of("a b")))));
     }
 
     @Test
@@ -122,9 +122,9 @@ class NodeCommandHandlerTest {
         assertEquals(machine.now, machine.node(1).status().since());
         assertEquals(before.addresses(), machine.node(1).addresses());
         machine.commit(new QuarantineNode(NodeId.of(1), "lost"));
-        assertEquals(Reason.NODE_WRONG_STATE, rejectionReason(new RenewNode(NodeId.of(1))));
+        assertEquals(ProblemType.NODE_WRONG_STATE, rejectionReason(new RenewNode(NodeId.of(1))));
         TokenId managerToken = machine.token(2, NodeRole.MGMT, 1);
         machine.joinManager(managerToken, 3).orThrow();
-        assertEquals(Reason.INVALID, rejectionReason(new RenewNode(NodeId.of(3))));
+        assertEquals(ProblemType.INVALID, rejectionReason(new RenewNode(NodeId.of(3))));
     }
 }

@@ -6,19 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -30,7 +32,6 @@ import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.keys.NodeKeyRotationController;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.managers.LeaderControlLoop;
 import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
@@ -276,12 +277,12 @@ class NodeExpiryAndRotationTest {
                 new PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
 
         advanceWithHeartbeats(LeaderControlLoop.PHASE_TIMEOUT.multipliedBy(3), 1, 3);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase());
 
         advanceWithHeartbeats(NodeKeyRotationController.SKIP_AFTER.minusSeconds(1), 1, 5);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase());
         advanceWithHeartbeats(Duration.ofSeconds(3), 1, 5);
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase());
     }
 
     @Test
@@ -379,7 +380,7 @@ class NodeExpiryAndRotationTest {
         });
         LeaderControlLoop slowController = new LeaderControlLoop(slowFabric, log(), presence, clock);
         slowController.tick();
-        submit(new RecordRejection("test", CommandRejection.Reason.INVALID, 1));
+        submit(new RecordRejection("test", ProblemType.INVALID, 1));
         slowController.tick();
         assertEquals(1, submissions.size());
 
@@ -421,7 +422,7 @@ class NodeExpiryAndRotationTest {
         }
     }
 
-    private KeyRotation.@Nullable Phase phase() {
+    private @Nullable KeyRotationPhase phase() {
         KeyRotation rotation = fabric.view().node(NODE).orElseThrow().rotation();
         return rotation == null ? null : rotation.phase();
     }
@@ -436,7 +437,7 @@ class NodeExpiryAndRotationTest {
         submit(
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
                 new PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase());
         Duration elapsed = Duration.ZERO;
         while (elapsed.compareTo(NodeKeyRotationController.SKIP_AFTER.minusSeconds(1)) < 0) {
             reportConverged(List.of(silent), NODE, online);
@@ -445,11 +446,11 @@ class NodeExpiryAndRotationTest {
         }
         assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(silent));
         assertEquals(
-                KeyRotation.Phase.MOVE_OUT,
+                KeyRotationPhase.MOVE_OUT,
                 phase(),
                 "rotation must wait, because an offline node's tunnels may still carry traffic");
         advance(Duration.ofSeconds(2));
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase());
     }
 
     @Test
@@ -463,12 +464,12 @@ class NodeExpiryAndRotationTest {
         assertTrue(controller.needsFastTicks());
         reportConverged(List.of(), fabric.view().nodes().stream().map(Node::id).toArray(NodeId[]::new));
         advance(Duration.ofSeconds(1));
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+        assertEquals(KeyRotationPhase.MOVE_OUT, phase());
 
         now = now.plus(LeaderControlLoop.DRAIN_DELAY);
         controller.tick();
 
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase());
     }
 
     @Test
@@ -505,6 +506,6 @@ class NodeExpiryAndRotationTest {
         }
 
         assertTrue(presence.isMassFailure());
-        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+        assertEquals(KeyRotationPhase.REKEY_MAIN, phase());
     }
 }

@@ -7,27 +7,27 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.DynamicProxyStubs;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -38,7 +38,7 @@ import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -56,6 +56,7 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -91,7 +92,7 @@ class NodeJoinPerformanceTest {
     private int joined;
 
     @AutoClose
-    private final DefaultEmbeddedFabric fabric = DefaultEmbeddedFabric.open(
+    private final CoreServices fabric = CoreServices.open(
             countingLog(new InMemoryReplicatedLog()),
             POOLS,
             Bytes.of(SecretCipher.generateKey()),
@@ -244,7 +245,7 @@ class NodeJoinPerformanceTest {
         NodeId hub = join(List.of(PUBLIC_ADDRESS));
         submit(new AdvertiseRoutes(hub, POOLS));
         submit(new SetHub(hub, true));
-        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        submit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(Topology.HUB)));
         double small = allocationPerJoin(SMALL_CLUSTER);
         double large = allocationPerJoin(LARGE_CLUSTER);
         assertAtMost(1.1 * small, large, "bytes allocated by the manager (small cluster: " + small + ")");
@@ -275,7 +276,7 @@ class NodeJoinPerformanceTest {
         for (int size : new int[] {10, 100, 1_000}) {
             growTo(size);
             for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
-                submit(new SetMeshSettings(new MeshSettings(topology, null)));
+                submit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(topology)));
                 Map<NodeId, PublishedNetmap> before = allowPort("tcp/80");
                 long signaturesBefore = fabric.keyring().signer().signatureCount();
                 IntSummaryStatistics bytes = allowPort("tcp/443").entrySet().stream()
@@ -303,7 +304,7 @@ class NodeJoinPerformanceTest {
                 List.of(PolicySelector.parse("node:peer-2")),
                 List.of(PolicySelector.parse("node:peer-3")),
                 List.of(PortRange.parse(port)));
-        AccessPolicy policy = new AccessPolicy(null, List.of(rule), null);
+        AccessPolicy policy = new AccessPolicy(new TreeMap<>(), List.of(rule), List.of());
         policy.nodeNames()
                 .flatMap(name -> fabric.fabric().view().node(name).stream())
                 .filter(Node::isSelfNamed)

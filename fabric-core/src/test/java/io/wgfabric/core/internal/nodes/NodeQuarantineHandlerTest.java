@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
@@ -50,7 +50,7 @@ class NodeQuarantineHandlerTest {
         Instant until = TestStateMachine.START.plus(TWO_HOURS);
         assertEquals(until, machine.node(1).status().until());
         machine.now = until.minusMillis(1);
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(endQuarantine(until)));
+        assertEquals(ProblemType.NODE_WRONG_STATE, reasonOf(endQuarantine(until)));
         machine.now = until;
         endQuarantine(until).orThrow();
         assertTrue(machine.node(1).isActive());
@@ -67,9 +67,7 @@ class NodeQuarantineHandlerTest {
         Instant until = TestStateMachine.START.plus(TWO_HOURS);
         machine.now = until;
         machine.assertRejects(
-                Reason.NOT_ALLOWED,
-                new Actor(Actor.Kind.PEER, NODE.text(), ""),
-                new EndQuarantine(NODE, until));
+                ProblemType.NOT_ALLOWED, new Actor(Actor.Kind.PEER, NODE.text(), ""), new EndQuarantine(NODE, until));
     }
 
     @Test
@@ -78,10 +76,10 @@ class NodeQuarantineHandlerTest {
         machine.commit(new QuarantineNode(NODE, "suspicious", TWO_HOURS));
         machine.commit(new QuarantineNode(NODE, "confirmed compromised"));
         machine.now = TestStateMachine.START.plus(TWO_HOURS);
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(endQuarantine(TestStateMachine.START.plus(TWO_HOURS))));
+        assertEquals(ProblemType.NODE_WRONG_STATE, reasonOf(endQuarantine(TestStateMachine.START.plus(TWO_HOURS))));
         assertEquals("confirmed compromised", machine.node(1).status().cause());
         machine.assertRejects(
-                Reason.NODE_WRONG_STATE, SYSTEM, new QuarantineNode(NODE, "timed quarantine", TWO_HOURS));
+                ProblemType.NODE_WRONG_STATE, SYSTEM, new QuarantineNode(NODE, "timed quarantine", TWO_HOURS));
     }
 
     @Test
@@ -100,7 +98,7 @@ class NodeQuarantineHandlerTest {
         for (Duration period : new Duration[] {
             Duration.ZERO, Duration.ofSeconds(-1), ClusterLimits.MAX_QUARANTINE_DURATION.plusMillis(1)
         }) {
-            machine.assertRejects(Reason.INVALID, SYSTEM, new QuarantineNode(NODE, "suspicious", period));
+            machine.assertRejects(ProblemType.INVALID, SYSTEM, new QuarantineNode(NODE, "suspicious", period));
         }
     }
 

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
@@ -81,8 +81,7 @@ class TombstoneTableTest {
         token = machine.token(2, NodeRole.PEER, 0);
         machine.join(token, 2).orThrow();
         machine.now = machine.now.plus(ClusterLimits.TOMBSTONE_RETENTION).minusMillis(1);
-        Command update =
-                new UpdateNode(NodeId.of(2), machine.node(2).endpoints(), null);
+        Command update = new UpdateNode(NodeId.of(2), machine.node(2).endpoints(), null);
         machine.commit(update);
         assertEquals(List.of(NodeId.of(1)), visibleTombstones());
         machine.now = machine.now.plusMillis(1);

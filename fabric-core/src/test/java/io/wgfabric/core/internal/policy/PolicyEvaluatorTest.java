@@ -10,8 +10,8 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.protocol.internal.access.FilterRule;
@@ -58,7 +58,7 @@ class PolicyEvaluatorTest {
     }
 
     private static AccessPolicy policy(AccessRule... rules) {
-        return new AccessPolicy(null, List.of(rules), null);
+        return new AccessPolicy(new TreeMap<>(), List.of(rules), List.of());
     }
 
     private static boolean isAllowed(
@@ -104,11 +104,11 @@ class PolicyEvaluatorTest {
         assertTrue(validationError(policy(rule("web", "*"))).contains("node:web"));
         assertTrue(validationError(policy(rule("internet", "*"))).contains("cannot be the source"));
         AccessPolicy nestedGroups = new AccessPolicy(
-                new TreeMap<>(Map.of("a", selectors("b"), "b", selectors("*"))), List.of(rule("a", "b")), null);
+                new TreeMap<>(Map.of("a", selectors("b"), "b", selectors("*"))), List.of(rule("a", "b")), List.of());
         assertTrue(validationError(nestedGroups).contains("contains another group"));
         assertEquals(
                 0,
-                new AccessPolicy(new TreeMap<>(Map.of("db", selectors("tag:db"))), List.of(rule("*", "db")), null)
+                new AccessPolicy(new TreeMap<>(Map.of("db", selectors("tag:db"))), List.of(rule("*", "db")), List.of())
                         .validationError().stream().count());
     }
 
@@ -117,15 +117,15 @@ class PolicyEvaluatorTest {
     }
 
     private static List<String> failures(AccessTest test, AccessRule... rules) {
-        return new PolicyEvaluator(new AccessPolicy(null, List.of(rules), List.of(test)), NODES).runTests();
+        return new PolicyEvaluator(new AccessPolicy(new TreeMap<>(), List.of(rules), List.of(test)), NODES).runTests();
     }
 
     private static AccessTest test(String from, String to, @Nullable String allow, @Nullable String deny) {
         return new AccessTest(
                 PolicySelector.parse(from),
                 PolicySelector.parse(to),
-                allow == null ? null : List.of(PortRange.parse(allow)),
-                deny == null ? null : List.of(PortRange.parse(deny)));
+                allow == null ? List.of() : List.of(PortRange.parse(allow)),
+                deny == null ? List.of() : List.of(PortRange.parse(deny)));
     }
 
     @Test

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.Status;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.Lease;
@@ -181,9 +181,7 @@ class NodePresenceTrackerTest {
     void handshakeAgesAdvanceWithoutHeartbeats() {
         presence.recordHeartbeat(
                 NODE,
-                heartbeat(1).toBuilder()
-                        .traffic(new TrafficStats(47L, 60L, 1, 2))
-                        .build());
+                heartbeat(1).with().traffic(new TrafficStats(47L, 60L, 1, 2)).build());
         now = now.plusSeconds(95);
         NodePresenceTracker other = new NodePresenceTracker(clock);
         presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));

@@ -11,7 +11,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -173,7 +174,7 @@ class TunnelStatusTableTest {
     void otherManagersLearnThatPairWentIdleWithoutExtraDatagram() {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         NodePresenceTracker receiver = new NodePresenceTracker(() -> now);
-        TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, TunnelStatus.Transport.TLS);
+        TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, RelayTransport.TLS);
         sender.recordHeartbeat(TWO, heartbeat());
         sender.recordHeartbeat(ONE, heartbeat(relayed));
         sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));

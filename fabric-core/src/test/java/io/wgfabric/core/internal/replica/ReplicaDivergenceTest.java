@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.UnavailableException;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
@@ -22,10 +24,9 @@ import io.wgfabric.core.internal.configs.NetmapPublisher;
 import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -57,7 +58,7 @@ class ReplicaDivergenceTest {
     private static final int SETTLE_CHECKS = DivergenceDetector.GRACE_CHECKS + 4;
 
     private final Map<String, FaultyLog> logs = new ConcurrentHashMap<>();
-    private final Map<String, DefaultEmbeddedFabric> fabrics = new TreeMap<>();
+    private final Map<String, CoreServices> fabrics = new TreeMap<>();
     private final Set<String> online = ConcurrentHashMap.newKeySet();
     private volatile Set<String> recipients = VOTERS;
     private final byte[] sealingKey = new byte[32];
@@ -72,7 +73,7 @@ class ReplicaDivergenceTest {
 
     @AfterEach
     void closeFabrics() {
-        fabrics.values().forEach(DefaultEmbeddedFabric::close);
+        fabrics.values().forEach(CoreServices::close);
     }
 
     @Test
@@ -226,7 +227,7 @@ class ReplicaDivergenceTest {
         logs.put(id, log);
         online.add(id);
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/24"));
-        fabrics.put(id, DefaultEmbeddedFabric.open(log, pools, Bytes.of(sealingKey), InstantSource.system()));
+        fabrics.put(id, CoreServices.open(log, pools, Bytes.of(sealingKey), InstantSource.system()));
     }
 
     private FaultyLog log(String id) {
@@ -276,9 +277,11 @@ class ReplicaDivergenceTest {
     private void assertNotServing(String id) {
         Revision before = replica(id).view().revision();
         recipients = Set.of(id);
-        DefaultEmbeddedFabric fabric = Objects.requireNonNull(fabrics.get(id));
-        for (CompletionStage<?> request :
-                List.of(submit(id), replica(id).freshView(), fabric.configs().caPin())) {
+        CoreServices fabric = Objects.requireNonNull(fabrics.get(id));
+        for (CompletionStage<?> request : List.of(
+                submit(id),
+                replica(id).freshView(),
+                new RequestExecutor(fabric.fabric()).read(FabricStateView::pools))) {
             CompletionException thrown = assertThrows(CompletionException.class, request.toCompletableFuture()::join);
             UnavailableException cause = assertInstanceOf(UnavailableException.class, thrown.getCause());
             assertTrue(String.valueOf(cause.getMessage()).contains("conflicts with"), cause.toString());

@@ -4,21 +4,23 @@ import static io.wgfabric.core.internal.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.ChangeEvent;
+import io.wgfabric.api.audit.ChangeEvent;
+import io.wgfabric.api.audit.EventBatch;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.internal.state.AuditLogCursor;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.core.internal.audit.ChangeFeed;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
@@ -94,8 +96,7 @@ class RouteFailoverPlannerTest {
                 fabric.view().sealingKeyState().generation(),
                 Bytes.parseHex("01"),
                 false));
-        submit(new AddDevice(
-                null, phone, fabric.view().sealingKeyState().generation(), false));
+        submit(new AddDevice(null, phone, fabric.view().sealingKeyState().generation(), false));
         handshakes.put(FIRST, now);
         advance(10, FIRST, SECOND);
     }
@@ -163,7 +164,10 @@ class RouteFailoverPlannerTest {
                 List.of(),
                 List.of(),
                 List.of(site)));
-        assertTrue(fabric.changesAfter(AuditLogCursor.START).join().events().contains(new ChangeEvent.NodeJoined(id)));
+        assertTrue(ChangeFeed.after(fabric.view(), AuditLogCursor.parse(EventBatch.START))
+                .orElseThrow()
+                .events()
+                .contains(new ChangeEvent.NodeJoined(id)));
         advance(10, FIRST, SECOND);
         assertEquals(FIRST, fabric.view().node(id).orElseThrow().routing().gateway());
         advance(10, SECOND);
@@ -242,7 +246,7 @@ class RouteFailoverPlannerTest {
         submit(TestStateMachine.joinNode(TokenId.of(2), 3, NodeRole.PEER));
         submit(new AdvertiseRoutes(third, List.of(POOL)));
         submit(new SetHub(third, true));
-        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        submit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(Topology.HUB)));
         advance(5, FIRST, SECOND, third);
         advance(30, FIRST, SECOND);
         assertEquals(

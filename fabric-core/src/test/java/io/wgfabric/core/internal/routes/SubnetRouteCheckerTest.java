@@ -3,21 +3,21 @@ package io.wgfabric.core.internal.routes;
 import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
@@ -55,16 +55,15 @@ class SubnetRouteCheckerTest {
         setAddresses(1, "172.16.0.1", "fd11::1");
         machine.commit(new CreateOperator(
                 new Operator(OperatorId.of(2), "alice", OperatorRole.OPERATOR, Bytes.sha256(new byte[1]))));
-        machine.commit(
-                new SetDnsUpstream(new DnsUpstream("corp.example", List.of(Endpoint.parse("10.53.0.1:53")))));
+        machine.commit(new SetDnsUpstream(new DnsUpstream("corp.example", List.of(Endpoint.parse("10.53.0.1:53")))));
         machine.commit(importDevices(device(3, List.of())));
     }
 
     private void setAddresses(int node, String... addresses) {
         var endpoints =
                 new NodeEndpoints(Stream.of(addresses).map(Address::parse).toList(), 1, 2);
-        machine.commit(new UpdateNode(
-                NodeId.of(node), endpoints, machine.node(node).services()));
+        machine.commit(
+                new UpdateNode(NodeId.of(node), endpoints, machine.node(node).services()));
     }
 
     private Command importDevices(DeviceSpec device) {
@@ -141,8 +140,7 @@ class SubnetRouteCheckerTest {
         List<Prefix> routes = List.of(Prefix.parse("172.16.0.0/24"), Prefix.parse("0.0.0.0/0"));
         List.of(ROUTER, MANAGER).forEach(node -> machine.commit(new AdvertiseRoutes(node, routes)));
 
-        machine.assertRejects(
-                Reason.NOT_ALLOWED, OPERATOR, new ApproveRoutes(NodeId.of(3), routes.subList(0, 1)));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, OPERATOR, new ApproveRoutes(NodeId.of(3), routes.subList(0, 1)));
         machine.commit(OPERATOR, new ApproveRoutes(ROUTER, routes));
         machine.commit(OPERATOR, new ApproveRoutes(MANAGER, routes, true));
     }
@@ -150,6 +148,6 @@ class SubnetRouteCheckerTest {
     @Test
     void poolCannotIncludeMetadataAddress() {
         Command command = new AddPool(Prefix.parse("100.100.0.0/16"));
-        machine.assertRejects(Reason.INVALID, ADMIN, command);
+        machine.assertRejects(ProblemType.INVALID, ADMIN, command);
     }
 }

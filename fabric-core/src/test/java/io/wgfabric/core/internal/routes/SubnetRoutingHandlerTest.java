@@ -8,18 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
 import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
@@ -59,9 +59,7 @@ class SubnetRoutingHandlerTest {
 
     private void setEndpoints(long node, String... addresses) {
         List<Address> parsed = List.of(addresses).stream().map(Address::parse).toList();
-        machine.commit(
-                peerActor(node),
-                new UpdateNode(NodeId.of(node), new NodeEndpoints(parsed, 1, 2), null));
+        machine.commit(peerActor(node), new UpdateNode(NodeId.of(node), new NodeEndpoints(parsed, 1, 2), null));
     }
 
     private CommandOutcome setHub(long node, boolean hub) {
@@ -77,7 +75,7 @@ class SubnetRoutingHandlerTest {
     }
 
     private CommandOutcome setTopology(Topology topology) {
-        return machine.apply(SYSTEM, new SetMeshSettings(new MeshSettings(topology, null)));
+        return machine.apply(SYSTEM, new SetMeshSettings(MeshSettings.DEFAULT.withTopology(topology)));
     }
 
     private Netmap netmap() {
@@ -90,19 +88,19 @@ class SubnetRoutingHandlerTest {
 
     @Test
     void hubTopologyRequiresReachableConsentingHub() {
-        assertEquals(Reason.INVALID, reasonOf(setTopology(Topology.HUB)));
-        assertEquals(Reason.INVALID, reasonOf(setHub(1, true)));
+        assertEquals(ProblemType.INVALID, reasonOf(setTopology(Topology.HUB)));
+        assertEquals(ProblemType.INVALID, reasonOf(setHub(1, true)));
         setEndpoints(1, "192.0.2.1");
-        assertEquals(Reason.INVALID, reasonOf(setHub(1, true)), "a node must consent before it can become a hub");
+        assertEquals(ProblemType.INVALID, reasonOf(setHub(1, true)), "a node must consent before it can become a hub");
         advertise(1, POOL).orThrow();
-        assertEquals(Reason.INVALID, reasonOf(approve(1, POOL)), "a pool must not be approved as a subnet route");
+        assertEquals(ProblemType.INVALID, reasonOf(approve(1, POOL)), "a pool must not be approved as a subnet route");
         setHub(1, true).orThrow();
         setTopology(Topology.HUB).orThrow();
         assertTrue(netmap().isHubAndSpoke());
         assertTrue(member(1).isHub());
         assertFalse(member(2).isHub());
-        assertEquals(Reason.INVALID, reasonOf(setHub(1, false)), "the last hub must not be demoted");
-        assertEquals(Reason.INVALID, reasonOf(advertise(1, OFFICE)), "the last hub must not withdraw its consent");
+        assertEquals(ProblemType.INVALID, reasonOf(setHub(1, false)), "the last hub must not be demoted");
+        assertEquals(ProblemType.INVALID, reasonOf(advertise(1, OFFICE)), "the last hub must not withdraw its consent");
         setTopology(Topology.MESH).orThrow();
         advertise(1, OFFICE).orThrow();
         assertFalse(member(1).isHub(), "a node that withdraws its consent must stop being a hub");
@@ -126,7 +124,7 @@ class SubnetRoutingHandlerTest {
 
     @Test
     void subnetIsRoutedOnlyWhenAdvertisedAndApproved() {
-        assertEquals(Reason.INVALID, reasonOf(approve(1, OFFICE)));
+        assertEquals(ProblemType.INVALID, reasonOf(approve(1, OFFICE)));
         advertise(1, OFFICE, LAB).orThrow();
         assertNull(member(1).routes());
         approve(1, OFFICE).orThrow();
@@ -140,7 +138,7 @@ class SubnetRoutingHandlerTest {
         advertise(1, OFFICE, LAB).orThrow();
         advertise(2, OFFICE, LAB, Prefix.parse("192.168.7.128/25")).orThrow();
         approve(1, OFFICE).orThrow();
-        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(approve(2, OFFICE)));
+        assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(approve(2, OFFICE)));
         machine.commit(new ApproveRoutes(NodeId.of(2), List.of(LAB, Prefix.parse("192.168.7.128/25")), true));
         machine.commit(new RemoveNode(NodeId.of(1), "gone"));
         approve(2, OFFICE).orThrow();
@@ -150,9 +148,9 @@ class SubnetRoutingHandlerTest {
     void rejectsPoolOverlappingOrNonRoutableSubnet() {
         for (String invalid : List.of(
                 "10.0.0.0/25", "10.0.0.0/8", "127.1.0.0/16", "169.254.7.0/24", "224.0.0.0/8", "fe80::/64", "::1/128")) {
-            assertEquals(Reason.INVALID, reasonOf(advertise(1, Prefix.parse(invalid))), invalid);
+            assertEquals(ProblemType.INVALID, reasonOf(advertise(1, Prefix.parse(invalid))), invalid);
         }
-        assertEquals(Reason.INVALID, reasonOf(advertise(1, OFFICE, OFFICE)));
+        assertEquals(ProblemType.INVALID, reasonOf(advertise(1, OFFICE, OFFICE)));
         advertise(1, OFFICE, Prefix.parse("fd11::/48")).orThrow();
     }
 
@@ -172,14 +170,14 @@ class SubnetRoutingHandlerTest {
     void rejectsPoolThatOverlapsApprovedRoute() {
         advertise(1, OFFICE).orThrow();
         approve(1, OFFICE).orThrow();
-        machine.assertRejects(Reason.ADDRESS_TAKEN, SYSTEM, new AddPool(Prefix.parse("192.168.0.0/16")));
+        machine.assertRejects(ProblemType.ADDRESS_TAKEN, SYSTEM, new AddPool(Prefix.parse("192.168.0.0/16")));
     }
 
     @Test
     void peerCannotAdvertiseForOthersOrApproveRoutes() {
         machine.assertRejects(
-                Reason.NOT_ALLOWED, peerActor(2), new AdvertiseRoutes(NodeId.of(1), List.of(OFFICE)));
-        machine.assertRejects(Reason.NOT_ALLOWED, peerActor(1), new ApproveRoutes(NodeId.of(1), List.of()));
+                ProblemType.NOT_ALLOWED, peerActor(2), new AdvertiseRoutes(NodeId.of(1), List.of(OFFICE)));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, peerActor(1), new ApproveRoutes(NodeId.of(1), List.of()));
     }
 
     @Test
@@ -188,12 +186,10 @@ class SubnetRoutingHandlerTest {
         NodeId node = NodeId.of(1);
         machine.now = machine.now.plus(Duration.ofDays(1));
         machine.commit(new RotateNodeKey(node));
-        machine.commit(
-                peerActor(1), new PublishKey(node, InterfaceSlot.SPARE, TestStateMachine.key(71)));
+        machine.commit(peerActor(1), new PublishKey(node, InterfaceSlot.SPARE, TestStateMachine.key(71)));
         assertEquals(machine.node(1).joined(), machine.node(1).keysValidSince());
-        machine.commit(new AdvanceRotation(node, Phase.MOVE_OUT, false));
-        machine.commit(
-                peerActor(1), new PublishKey(node, InterfaceSlot.MAIN, TestStateMachine.key(72)));
+        machine.commit(new AdvanceRotation(node, KeyRotationPhase.MOVE_OUT, false));
+        machine.commit(peerActor(1), new PublishKey(node, InterfaceSlot.MAIN, TestStateMachine.key(72)));
         assertEquals(machine.now, machine.node(1).keysValidSince());
     }
 }

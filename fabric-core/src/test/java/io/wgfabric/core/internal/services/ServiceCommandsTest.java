@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
@@ -78,7 +78,7 @@ class ServiceCommandsTest {
 
     @Test
     void nodeCannotListItself() {
-        machine.assertRejects(Reason.NOT_ALLOWED, TestStateMachine.peerActor(1), LIST_REPLICA);
+        machine.assertRejects(ProblemType.NOT_ALLOWED, TestStateMachine.peerActor(1), LIST_REPLICA);
     }
 
     @Test
@@ -91,12 +91,12 @@ class ServiceCommandsTest {
                 addRecord(ORDERS),
                 new SetService(printer, "app"),
                 new SetService(machine.node(1).name(), "app"))) {
-            machine.assertRejects(Reason.NAME_TAKEN, SYSTEM, conflict);
+            machine.assertRejects(ProblemType.NAME_TAKEN, SYSTEM, conflict);
         }
-        machine.assertRejects(Reason.INVALID, SYSTEM, new SetService(new NodeName("wpad"), "app"));
-        machine.assertRejects(Reason.INVALID, SYSTEM, new SetService(ORDERS, ""));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, new SetService(new NodeName("wpad"), "app"));
+        machine.assertRejects(ProblemType.INVALID, SYSTEM, new SetService(ORDERS, ""));
         machine.commit(new RemoveService(ORDERS));
-        machine.assertRejects(Reason.NOT_ALLOWED, SYSTEM, join(untagged, 2, ORDERS));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, SYSTEM, join(untagged, 2, ORDERS));
     }
 
     @Test
@@ -106,7 +106,7 @@ class ServiceCommandsTest {
         machine.commit(join(TAGGED, 3, taken));
         assertEquals("orders-000002", machine.node(2).name().text());
         assertEquals("node1-000003", machine.node(3).name().text());
-        machine.assertRejects(Reason.NAME_TAKEN, SYSTEM, join(untagged, 4, taken));
+        machine.assertRejects(ProblemType.NAME_TAKEN, SYSTEM, join(untagged, 4, taken));
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.HeartbeatBuilder;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,11 +63,11 @@ class ServiceReplicaControllerTest {
         return fabric.view().revision().number();
     }
 
-    private static Heartbeat.Builder announcing(NodeName... services) {
+    private static HeartbeatBuilder announcing(NodeName... services) {
         return Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").services(List.of(services));
     }
 
-    private boolean isListedAfter(Heartbeat.Builder heartbeat) {
+    private boolean isListedAfter(HeartbeatBuilder heartbeat) {
         now = now.plusMillis(1);
         presence.recordHeartbeat(NODE, null, heartbeat.build(), Lease.SHORT);
         return isListedAfter(Duration.ZERO);

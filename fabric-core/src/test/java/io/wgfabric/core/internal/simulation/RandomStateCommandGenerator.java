@@ -1,28 +1,28 @@
 package io.wgfabric.core.internal.simulation;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
@@ -127,7 +127,7 @@ final class RandomStateCommandGenerator {
                     case 14 -> endQuarantine(nodes, node);
                     case 15 -> new RevokeToken(recentToken(random), random.nextInt(6) == 0);
                     case 16 -> new UpdateNode(node.id(), ENDPOINTS, node.services());
-                    case 17 -> new RecordRejection("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
+                    case 17 -> new RecordRejection("192.0.2.7", ProblemType.NOT_ALLOWED, 1);
                     default -> advanceRotation(nodes, node, random);
                 });
     }
@@ -164,10 +164,7 @@ final class RandomStateCommandGenerator {
         }
         if (roll < 8) {
             return new GeneratedCommand(
-                    actor,
-                    roll < 7
-                            ? new EnrollNode(TokenId.of(++tokenCount), NodeRole.PEER)
-                            : new RenewSignIn(owned));
+                    actor, roll < 7 ? new EnrollNode(TokenId.of(++tokenCount), NodeRole.PEER) : new RenewSignIn(owned));
         }
         User user = pick(List.copyOf(state.access().users().values()), random);
 
@@ -179,9 +176,7 @@ final class RandomStateCommandGenerator {
                     case 10 -> new RemoveUser(user.id(), random.nextBoolean());
                     case 11, 12 -> new RestoreUser(user.id());
                     case 13 ->
-                        random.nextInt(3) == 0
-                                ? new SuspendUser(user.id(), "stolen")
-                                : new ResumeUser(user.id());
+                        random.nextInt(3) == 0 ? new SuspendUser(user.id(), "stolen") : new ResumeUser(user.id());
                     case 14 ->
                         new LinkUser(
                                 user.id(),
@@ -223,8 +218,7 @@ final class RandomStateCommandGenerator {
                     case 3 ->
                         TestStateMachine.createOwnedToken(++tokenCount, pick(NAMES, random), TreePSet.singleton(tag));
                     case 4 -> new TagNode(node.id(), TreePSet.singleton(tag));
-                    default ->
-                        new GrantTag(node.id(), tag, Duration.ofSeconds(1 + random.nextInt(60)), "incident");
+                    default -> new GrantTag(node.id(), tag, Duration.ofSeconds(1 + random.nextInt(60)), "incident");
                 });
     }
 
@@ -289,9 +283,7 @@ final class RandomStateCommandGenerator {
         for (Node node : nodes) {
             if (node.isQuarantined()) {
                 Instant until = node.status().until();
-                return until == null
-                        ? new ReleaseNode(node.id())
-                        : new EndQuarantine(node.id(), until);
+                return until == null ? new ReleaseNode(node.id()) : new EndQuarantine(node.id(), until);
             }
         }
         return new RotateNodeKey(fallback.id());
@@ -302,10 +294,8 @@ final class RandomStateCommandGenerator {
             KeyRotation rotation = node.rotation();
             if (rotation != null) {
                 return switch (rotation.phase()) {
-                    case REKEY_SPARE ->
-                        new PublishKey(node.id(), InterfaceSlot.SPARE, key(random.nextLong()));
-                    case REKEY_MAIN ->
-                        new PublishKey(node.id(), InterfaceSlot.MAIN, key(random.nextLong()));
+                    case REKEY_SPARE -> new PublishKey(node.id(), InterfaceSlot.SPARE, key(random.nextLong()));
+                    case REKEY_MAIN -> new PublishKey(node.id(), InterfaceSlot.MAIN, key(random.nextLong()));
                     default -> new AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
                 };
             }

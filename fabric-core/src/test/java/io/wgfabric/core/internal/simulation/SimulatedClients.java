@@ -2,8 +2,8 @@ package io.wgfabric.core.internal.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;

@@ -1,13 +1,13 @@
 package io.wgfabric.core.internal.simulation;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.simulation.SimulatedCluster.LogEntry;
@@ -60,8 +60,7 @@ final class SimulatedManager {
 
     /** Timestamps a command and sends it to the log. The network may lose or duplicate the command and the response. */
     void propose(Actor actor, RequestId request, Command command, Consumer<byte[]> client) {
-        Instant fallback =
-                command instanceof BootstrapCluster ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
+        Instant fallback = command instanceof BootstrapCluster ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
         Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
         CommandEnvelope envelope = new CommandEnvelope(time, clock.uptime(), id, actor, request, command);
         cluster.network.send(() -> cluster.commit(StateCodec.encode(envelope), id, client));

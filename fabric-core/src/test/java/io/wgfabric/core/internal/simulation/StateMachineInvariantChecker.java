@@ -5,21 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -96,8 +96,7 @@ final class StateMachineInvariantChecker {
         checkAccess(after);
         assertFalse(after.time().isAfter(trueTime), "cluster time " + after.time() + " is ahead of " + trueTime);
         checkNoEarlyExpiry(envelope.command(), result.outcome());
-        if (result.outcome() instanceof CommandOutcome.Accepted
-                && envelope.command() instanceof JoinNode join) {
+        if (result.outcome() instanceof CommandOutcome.Accepted && envelope.command() instanceof JoinNode join) {
             checkTokenUses(Objects.requireNonNull(join.token()), after);
             checkUniqueAddresses(after);
         }
@@ -190,12 +189,10 @@ final class StateMachineInvariantChecker {
     /** Checks that nothing with a lifetime of hours expires, however wrong one manager's clock is. */
     private void checkNoEarlyExpiry(Command command, CommandOutcome outcome) {
         if (outcome instanceof CommandOutcome.Rejected rejected) {
-            if (command instanceof JoinNode join
-                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_EXPIRED) {
+            if (command instanceof JoinNode join && rejected.rejection().reason() == ProblemType.TOKEN_EXPIRED) {
                 assertFalse(longLivedTokens.contains(join.token()), "token expired early: " + join.token());
             }
-        } else if (command instanceof CreateToken create
-                && create.ttl().compareTo(LONG_TTL) >= 0) {
+        } else if (command instanceof CreateToken create && create.ttl().compareTo(LONG_TTL) >= 0) {
             longLivedTokens.add(create.token());
         } else {
             assertFalse(command instanceof EndQuarantine, () -> "quarantine ended early: " + command);

@@ -14,12 +14,12 @@ class CommandRegistryTest {
     @Test
     void everyCommandHasADefinition() {
         Set<Class<?>> commands = new ClassFileImporter()
-                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                .importPackages("io.wgfabric.core")
-                .stream()
-                .filter(type -> type.isAssignableTo(Command.class) && !type.isInterface())
-                .map(JavaClass::reflect)
-                .collect(Collectors.toSet());
+                        .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                        .importPackages("io.wgfabric.core")
+                        .stream()
+                        .filter(type -> type.isAssignableTo(Command.class) && !type.isInterface())
+                        .map(JavaClass::reflect)
+                        .collect(Collectors.toSet());
 
         assertEquals(commands, CommandRegistry.types());
     }

@@ -13,26 +13,31 @@ import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TOKEN;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.USER;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.key;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.audit.AuditEntryInfo.Change;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
+import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.ProviderAccount;
@@ -41,18 +46,16 @@ import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -190,7 +193,8 @@ public final class GoldenSnapshotFixtures {
                         null,
                         List.of(GoldenFileFixtures.SERVICE)));
         Cluster cluster = Objects.requireNonNull(base.cluster())
-                .withMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30)));
+                .withMeshSettings(
+                        MeshSettings.DEFAULT.withTopology(Topology.HUB).withRotateEvery(Duration.ofDays(30)));
         return with(
                 cluster,
                 base.keyring().secrets(),
@@ -217,10 +221,14 @@ public final class GoldenSnapshotFixtures {
         FabricState base = baseState();
         Actor operator = new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7");
         Cluster cluster = Objects.requireNonNull(base.cluster())
-                .withPolicies(List.of(
+                .withPolicyVersions(List.of(
                         new PolicyVersion(1, TIME, operator, null, null),
                         new PolicyVersion(
-                                2, TIME, operator, new AccessPolicy(null, List.of(), null), "rules: [] # deny all\n"),
+                                2,
+                                TIME,
+                                operator,
+                                new AccessPolicy(new TreeMap<>(), List.of(), List.of()),
+                                "rules: [] # deny all\n"),
                         new PolicyVersion(3, LATER, operator, GoldenFileFixtures.POLICY, null)))
                 .withDns(GoldenFileFixtures.DNS.withServices(new TreeMap<>(Map.of(GoldenFileFixtures.SERVICE, "web"))));
         return with(cluster, base.keyring().secrets(), base.nodes());
@@ -378,7 +386,7 @@ public final class GoldenSnapshotFixtures {
                 new TreeSet<>(List.of("core")),
                 new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null, null, null, null),
                 new Node.Status(NodeState.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
-                new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
+                new Node.KeyState(KEYS, null, new KeyRotation(KeyRotationPhase.REKEY_SPARE, TIME, new Revision(40))),
                 new Node.Connectivity(ENDPOINTS, SERVICES, NodeRoutingConfig.NONE, false),
                 Node.NameOrigin.OPERATOR);
         Node peer = new Node(
@@ -496,8 +504,7 @@ public final class GoldenSnapshotFixtures {
                                 Actor.Kind.OPERATOR, OPERATOR.id().text(), new RequestId("r-2")),
                         Bytes.parseHex("f2".repeat(32)),
                         new CommandOutcome.Rejected(
-                                new Revision(42),
-                                new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "no node")),
+                                new Revision(42), new CommandRejection(ProblemType.NODE_UNKNOWN, "no node")),
                         LATER);
     }
 
@@ -521,12 +528,12 @@ public final class GoldenSnapshotFixtures {
                                 "accepted",
                                 MessageCode.JOINED.with(),
                                 List.of(
-                                        new AuditEntry.Change(
+                                        new Change(
                                                 NODE.text(),
                                                 "m1",
                                                 new TreeMap<>(),
                                                 new TreeMap<>(Map.of("tags", List.of("db")))),
-                                        new AuditEntry.Change(
+                                        new Change(
                                                 "mesh",
                                                 null,
                                                 new TreeMap<>(Map.of("mtu", List.of("1420"))),

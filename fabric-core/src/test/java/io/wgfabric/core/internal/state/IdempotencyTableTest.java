@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.IdempotencyTable.RequestKey;
@@ -84,7 +84,7 @@ class IdempotencyTableTest {
         CommandEnvelope second = TestStateMachine.envelope(
                 START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, NodeRole.PEER, 1));
         FabricStateMachine.ApplyResult rejected = apply(before, second);
-        assertSame(Reason.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
+        assertSame(ProblemType.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
         assertSame(before, rejected.state(), "the state must be unchanged so that the request ID can be retried");
         assertEquals(firstOutcome, apply(before, first).outcome());
 

@@ -8,27 +8,27 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.SigningKeyType;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
@@ -121,8 +121,8 @@ class MalformedCommandTest {
                 new ReleaseNode(NodeId.of(1)),
                 new RotateNodeKey(NodeId.of(1)),
                 new PublishKey(NodeId.of(1), InterfaceSlot.SPARE, TestStateMachine.key(77)),
-                new AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
-                new RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new AdvanceRotation(NodeId.of(1), KeyRotationPhase.MOVE_OUT, false),
+                new RecordRejection("join", ProblemType.TOKEN_MALFORMED, 3),
                 new RaiseFeatureLevel(2),
                 new RecoverCluster(2, NodeId.of(1), "two disks failed"),
                 new RotateSealingKey(
@@ -134,11 +134,11 @@ class MalformedCommandTest {
                 new RevokeOperator(OperatorId.of(1)),
                 new ApproveNode(NodeId.of(1)),
                 new EndQuarantine(NodeId.of(1), TestStateMachine.START),
-                new RotateSigningKey(
-                        SigningKeyType.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
+                new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
                 new ActivateSigningKey(SigningKeyType.TOKEN, 2),
                 new RetireSigningKey(SigningKeyType.TOKEN, 1),
-                new SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new SetMeshSettings(
+                        MeshSettings.DEFAULT.withTopology(Topology.HUB).withRotateEvery(Duration.ofDays(30))),
                 new SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
                 TestStateMachine.allowUserNodes(1, Duration.ofDays(1)),
                 TestStateMachine.createOwnedToken(5, "bob", STAFF),

@@ -4,21 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -170,13 +171,11 @@ class StateMachineDeterminismTest {
         Node node = rotating.get(random.nextInt(rotating.size()));
         KeyRotation rotation = node.rotation();
         if (rotation == null || random.nextInt(10) == 0) {
-            return new AdvanceRotation(node.id(), KeyRotation.Phase.MOVE_OUT, random.nextBoolean());
+            return new AdvanceRotation(node.id(), KeyRotationPhase.MOVE_OUT, random.nextBoolean());
         }
         return switch (rotation.phase()) {
-            case REKEY_SPARE ->
-                new PublishKey(node.id(), InterfaceSlot.SPARE, TestStateMachine.key(random.nextLong()));
-            case REKEY_MAIN ->
-                new PublishKey(node.id(), InterfaceSlot.MAIN, TestStateMachine.key(random.nextLong()));
+            case REKEY_SPARE -> new PublishKey(node.id(), InterfaceSlot.SPARE, TestStateMachine.key(random.nextLong()));
+            case REKEY_MAIN -> new PublishKey(node.id(), InterfaceSlot.MAIN, TestStateMachine.key(random.nextLong()));
             default -> new AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
         };
     }
@@ -195,7 +194,7 @@ class StateMachineDeterminismTest {
                 assertTrue(keys.add(node.keys().key(slot)), context);
             }
             KeyRotation rotation = node.rotation();
-            rekeysSpare |= rotation != null && rotation.phase() == KeyRotation.Phase.REKEY_SPARE;
+            rekeysSpare |= rotation != null && rotation.phase() == KeyRotationPhase.REKEY_SPARE;
             usesSpare |= rotation != null && rotation.usesSpare();
         }
         assertEquals(addresses, state.addresses().leases().keySet(), context);

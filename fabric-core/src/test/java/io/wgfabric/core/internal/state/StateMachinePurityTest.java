@@ -48,7 +48,8 @@ class StateMachinePurityTest {
             JavaClass type = pending.remove();
             if (CORE_CLASSES.contain(type.getName()) && reached.add(type)) {
                 type.getDirectDependenciesFromSelf()
-                        .forEach(dependency -> pending.add(dependency.getTargetClass().getBaseComponentType()));
+                        .forEach(dependency ->
+                                pending.add(dependency.getTargetClass().getBaseComponentType()));
             }
         }
         return CORE_CLASSES.that(DescribedPredicate.describe("belong to the state machine", reached::contains));

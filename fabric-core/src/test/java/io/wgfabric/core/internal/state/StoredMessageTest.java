@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
@@ -33,8 +33,8 @@ class StoredMessageTest {
     void snapshotContainsNoWording() {
         machine.join(machine.token(1, NodeRole.PEER, 1), 1).orThrow();
         machine.commit(new RevokeToken(TokenId.of(1), true));
-        String rejection = TestStateMachine.messageOf(
-                machine.apply(TestStateMachine.SYSTEM, new ReleaseNode(NodeId.of(9))));
+        String rejection =
+                TestStateMachine.messageOf(machine.apply(TestStateMachine.SYSTEM, new ReleaseNode(NodeId.of(9))));
 
         String snapshot = new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8);
 

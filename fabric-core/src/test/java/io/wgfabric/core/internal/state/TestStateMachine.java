@@ -3,34 +3,34 @@ package io.wgfabric.core.internal.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -65,7 +65,8 @@ public final class TestStateMachine {
     public static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
     public static final Actor SYSTEM = Actor.system("test");
     public static final SortedSet<String> STAFF = TreePSet.singleton("staff");
-    public static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
+    public static final Actor ADMIN =
+            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
     public static final String ISSUER = "https://id.example.net";
 
     public FabricState state = FabricState.empty();
@@ -121,7 +122,7 @@ public final class TestStateMachine {
         apply(actor, command).orThrow();
     }
 
-    public void assertRejects(Reason expected, Actor actor, Command command) {
+    public void assertRejects(ProblemType expected, Actor actor, Command command) {
         assertEquals(expected, reasonOf(apply(actor, command)));
     }
 
@@ -232,7 +233,7 @@ public final class TestStateMachine {
     /** Returns the command for a policy with one rule. */
     public static Command allow(String from, String to) {
         var rule = new AccessRule(List.of(PolicySelector.parse(from)), List.of(PolicySelector.parse(to)), null);
-        return new SetPolicy(new AccessPolicy(null, List.of(rule), null));
+        return new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of()));
     }
 
     public CommandOutcome join(TokenId token, long node) {
@@ -282,7 +283,7 @@ public final class TestStateMachine {
         return Objects.requireNonNull(state.tokens().get(id));
     }
 
-    public static Reason reasonOf(CommandOutcome outcome) {
+    public static ProblemType reasonOf(CommandOutcome outcome) {
         return assertInstanceOf(CommandOutcome.Rejected.class, outcome, outcome::toString)
                 .rejection()
                 .reason();
@@ -297,7 +298,6 @@ public final class TestStateMachine {
     /** Returns the command that records a check of a user's latest sign-in. The groups may be null. */
     public static Command recheck(User user, ProviderAccount.CheckResult result, @Nullable SortedSet<String> groups) {
         Revision signIn = Objects.requireNonNull(user.account()).signInRevision();
-        return new RecheckUsers(
-                List.of(new UserCheck(user.id(), signIn, result, groups, null)));
+        return new RecheckUsers(List.of(new UserCheck(user.id(), signIn, result, groups, null)));
     }
 }

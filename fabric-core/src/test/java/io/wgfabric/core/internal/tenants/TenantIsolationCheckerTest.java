@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -92,7 +93,7 @@ class TenantIsolationCheckerTest {
                 .orElseThrow()
                 .rules());
         rules.add(new AccessRule(List.of(PolicySelector.parse(from)), List.of(PolicySelector.parse(to)), null));
-        return new SetPolicy(new AccessPolicy(null, rules, null), confirmed);
+        return new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, List.of()), confirmed);
     }
 
     private void assertRejected(String expected, Command command) {
@@ -125,7 +126,7 @@ class TenantIsolationCheckerTest {
     @Test
     void tenantKeepsItsRuleWhileItHasMembers() {
         createTenants("a");
-        assertRejected("isolates tenant:a", new SetPolicy(new AccessPolicy(null, List.of(), null)));
+        assertRejected("isolates tenant:a", new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(), List.of())));
         machine.commit(token("tenant:a"));
         machine.commit(new RemoveNode(NodeId.of(1), "left"));
         assertRejected("isolates tenant:a", new SetPolicy(null));
@@ -170,8 +171,8 @@ class TenantIsolationCheckerTest {
     @Test
     void rejectsTestThatChecksNothing() {
         createTenants("a", "b");
-        var emptyTest = new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, null, null);
-        Command policy = new SetPolicy(new AccessPolicy(null, List.of(), List.of(emptyTest)));
+        var emptyTest = new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, List.of(), List.of());
+        Command policy = new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(), List.of(emptyTest)));
         assertRejected("checks nothing", policy);
         machine.commit(new AddTenant("tenant:a"));
     }

@@ -8,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
@@ -34,7 +34,7 @@ class TokenHandlerTest {
     void singleUseTokenAdmitsOneNode() {
         TokenId token = machine.token(1, NodeRole.PEER, 1);
         assertInstanceOf(CommandOutcome.Accepted.class, machine.join(token, 1));
-        assertEquals(Reason.TOKEN_USED_UP, reasonOf(machine.join(token, 2)));
+        assertEquals(ProblemType.TOKEN_USED_UP, reasonOf(machine.join(token, 2)));
         assertEquals(1, machine.state.nodes().size());
     }
 
@@ -52,34 +52,34 @@ class TokenHandlerTest {
     void rejectsExpiredTokenWithRemainingUses() {
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.now = machine.now.plusSeconds(3600);
-        assertEquals(Reason.TOKEN_EXPIRED, reasonOf(machine.join(token, 1)));
+        assertEquals(ProblemType.TOKEN_EXPIRED, reasonOf(machine.join(token, 1)));
     }
 
     @Test
     void expiredTokenStaysExpiredWhenClockIsSetBack() {
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.now = machine.now.plusSeconds(3600);
-        assertEquals(Reason.TOKEN_EXPIRED, reasonOf(machine.join(token, 1)));
+        assertEquals(ProblemType.TOKEN_EXPIRED, reasonOf(machine.join(token, 1)));
         machine.now = TestStateMachine.START;
-        assertEquals(Reason.TOKEN_EXPIRED, reasonOf(machine.join(token, 2)));
+        assertEquals(ProblemType.TOKEN_EXPIRED, reasonOf(machine.join(token, 2)));
     }
 
     @Test
     void rejectsRevokedToken() {
         TokenId token = machine.token(1, NodeRole.PEER, 5);
         machine.commit(new RevokeToken(token, false));
-        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(token, 1)));
+        assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(machine.join(token, 1)));
     }
 
     @Test
     void peerTokenCannotAdmitManager() {
         TokenId token = machine.token(1, NodeRole.PEER, 5);
-        assertEquals(Reason.TOKEN_WRONG_ROLE, reasonOf(machine.join(token, 1, NodeRole.MGMT)));
+        assertEquals(ProblemType.TOKEN_WRONG_ROLE, reasonOf(machine.join(token, 1, NodeRole.MGMT)));
     }
 
     @Test
     void rejectsUnknownToken() {
-        assertEquals(Reason.TOKEN_UNKNOWN, reasonOf(machine.join(TokenId.of(9), 1)));
+        assertEquals(ProblemType.TOKEN_UNKNOWN, reasonOf(machine.join(TokenId.of(9), 1)));
     }
 
     @Test
@@ -101,7 +101,7 @@ class TokenHandlerTest {
                 null,
                 null,
                 null));
-        assertEquals(Reason.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));
+        assertEquals(ProblemType.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));
     }
 
     @Test
@@ -111,7 +111,7 @@ class TokenHandlerTest {
         CommandOutcome outcome = machine.apply(
                 new Actor(Actor.Kind.TOKEN, TokenId.of(2).text(), ""),
                 TestStateMachine.joinNode(token, 1, NodeRole.PEER));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
+        assertEquals(ProblemType.NOT_ALLOWED, reasonOf(outcome));
     }
 
     @Test
@@ -133,7 +133,7 @@ class TokenHandlerTest {
         machine.apply(actor, request, TestStateMachine.joinNode(token, 1, NodeRole.PEER))
                 .orThrow();
         CommandOutcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 2, NodeRole.PEER));
-        assertEquals(Reason.REQUEST_ID_REUSED, reasonOf(second));
+        assertEquals(ProblemType.REQUEST_ID_REUSED, reasonOf(second));
     }
 
     @Test
@@ -145,7 +145,7 @@ class TokenHandlerTest {
         Command join = new JoinNode(
                 token, NodeId.of(2), NodeRole.PEER, first.name(), TestStateMachine.keys(2), first.endpoints(), null);
         CommandOutcome outcome = machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
-        assertEquals(Reason.NAME_TAKEN, reasonOf(outcome));
+        assertEquals(ProblemType.NAME_TAKEN, reasonOf(outcome));
         assertEquals(before.nodes(), machine.state.nodes());
         assertEquals(before.tokens(), machine.state.tokens());
         assertEquals(before.addresses(), machine.state.addresses());
@@ -166,7 +166,7 @@ class TokenHandlerTest {
                         TestStateMachine.keys(1),
                         join.endpoints(),
                         null));
-        assertEquals(Reason.KEY_TAKEN, reasonOf(outcome));
+        assertEquals(ProblemType.KEY_TAKEN, reasonOf(outcome));
     }
 
     @Test
@@ -188,7 +188,7 @@ class TokenHandlerTest {
         machine.commit(machine.createTokenWithAddress(1, fixedAddress));
         machine.join(TokenId.of(1), 1).orThrow();
         assertEquals(fixedAddress, machine.node(1).addresses().get(0));
-        machine.assertRejects(Reason.ADDRESS_TAKEN, SYSTEM, machine.createTokenWithAddress(2, fixedAddress));
+        machine.assertRejects(ProblemType.ADDRESS_TAKEN, SYSTEM, machine.createTokenWithAddress(2, fixedAddress));
     }
 
     @Test
@@ -196,7 +196,7 @@ class TokenHandlerTest {
         TokenId token = machine.token(1, NodeRole.PEER, 5);
         machine.join(token, 1).orThrow();
         Actor peer = peerActor(1);
-        machine.assertRejects(Reason.NOT_ALLOWED, peer, machine.createToken(2, NodeRole.PEER, 1));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, peer, machine.createToken(2, NodeRole.PEER, 1));
     }
 
     @Test
@@ -205,7 +205,7 @@ class TokenHandlerTest {
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
         Actor peer = peerActor(1);
-        machine.assertRejects(Reason.NOT_ALLOWED, peer, new RemoveNode(NodeId.of(2), "no"));
+        machine.assertRejects(ProblemType.NOT_ALLOWED, peer, new RemoveNode(NodeId.of(2), "no"));
         machine.commit(peer, new RemoveNode(NodeId.of(1), "leaves"));
         assertTrue(machine.state.find(NodeId.of(1)).isEmpty());
     }
@@ -214,7 +214,7 @@ class TokenHandlerTest {
     void lastManagerCannotBeRemoved() {
         TokenId token = machine.token(1, NodeRole.MGMT, 5);
         machine.join(token, 1, NodeRole.MGMT).orThrow();
-        machine.assertRejects(Reason.LAST_MANAGER, SYSTEM, new RemoveNode(NodeId.of(1), "oops"));
+        machine.assertRejects(ProblemType.LAST_MANAGER, SYSTEM, new RemoveNode(NodeId.of(1), "oops"));
         machine.join(token, 2, NodeRole.MGMT).orThrow();
         machine.commit(new RemoveNode(NodeId.of(1), "replaced"));
         Node remaining = machine.node(2);

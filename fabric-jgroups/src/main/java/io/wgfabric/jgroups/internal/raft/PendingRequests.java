@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.internal.raft;
 
-import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -66,7 +66,7 @@ final class PendingRequests {
                         mayTakeEffect
                                 ? new ReplicatedLogException(
                                         Outcome.UNKNOWN,
-                                        reason + "; the outcome is unknown, so retry with the same request ID")
+                                        reason + "; the outcome is unknown, so retry with the same Idempotency-Key")
                                 : new ReplicatedLogException(Outcome.NOT_APPLIED, reason));
             }
         }

@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.internal.raft;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;

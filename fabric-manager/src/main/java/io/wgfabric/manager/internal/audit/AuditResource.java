@@ -6,16 +6,20 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.audit.AuditApi.AuditPage;
+import io.wgfabric.api.audit.AuditApi.AuditSearch;
+import io.wgfabric.api.audit.AuditQuery;
+import io.wgfabric.api.audit.EventBatch;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.api.internal.state.AuditLogCursor;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.AuditLog.Query;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
-import io.wgfabric.manager.client.model.AuditEntryInfo;
-import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.core.internal.audit.ChangeFeed;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -61,7 +65,28 @@ public final class AuditResource {
                         .query("until", Instant.class, "Return the entries before this time.")
                         .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
                         .query("before", long.class, "Pagination cursor: the 'next' value of the previous page.")
-                        .returns(AuditPage.AuditSearchResponse.class));
+                        .returns(AuditSearch.class),
+                route(GET, "/v1/events", this::listEvents, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "listEvents")
+                        .describedAs(
+                                "Returns the token and node events of up to 1000 audit log entries after a cursor.")
+                        .query(
+                                "after",
+                                String.class,
+                                "The 'cursor' of the previous batch, or 1:0. Default: the end of the log.")
+                        .returns(EventBatch.class));
+    }
+
+    private void listEvents(RestExchange exchange) {
+        Optional<AuditLogCursor> after = Optional.ofNullable(exchange.queryParam("after"))
+                .map(text -> ProblemDetailsException.validated(() -> AuditLogCursor.parse(text)));
+        support.respondToRead(exchange, read -> {
+            AuditLogCursor cursor = after.orElseGet(() -> ChangeFeed.end(read.view()));
+            // A cursor beyond the end of a confirmed log is from another cluster. A stale log may only be behind.
+            AuditLogCursor next = read.stale() ? cursor : ChangeFeed.end(read.view());
+            return ChangeFeed.after(read.view(), cursor)
+                    .orElseGet(() -> new EventBatch(List.of(), next.toString(), !next.equals(cursor)));
+        });
     }
 
     private void list(RestExchange exchange) {
@@ -94,7 +119,7 @@ public final class AuditResource {
                 ? Math.max(after, 0)
                 : items.get(items.size() - 1).number();
         return new AuditPage(
-                items.stream().map(AuditEntryInfo::of).toList(),
+                items.stream().map(AuditEntry::toInfo).toList(),
                 next,
                 first,
                 previousHash,
@@ -106,15 +131,16 @@ public final class AuditResource {
     private void search(RestExchange exchange) {
         int limit = exchange.numberParam("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
         long before = exchange.numberParam("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
-        Query query = parseQuery(exchange);
+        AuditQuery query = parseQuery(exchange);
         support.respondToRead(exchange, read -> {
             List<AuditEntry> all = read.view().mergedAudit().toList();
-            List<AuditEntry> matches = all.stream().filter(query::matches).toList();
+            List<AuditEntry> matches =
+                    all.stream().filter(entry -> entry.matches(query)).toList();
             List<AuditEntry> remaining = matches.stream()
                     .filter(entry -> entry.revision().number() < before)
                     .toList();
-            return new AuditPage.AuditSearchResponse(
-                    remaining.stream().limit(limit).map(AuditEntryInfo::of).toList(),
+            return new AuditSearch(
+                    remaining.stream().limit(limit).map(AuditEntry::toInfo).toList(),
                     remaining.size() > limit
                             ? remaining.get(limit - 1).revision().number()
                             : null,
@@ -124,18 +150,18 @@ public final class AuditResource {
         });
     }
 
-    private static Query parseQuery(RestExchange exchange) {
+    private static AuditQuery parseQuery(RestExchange exchange) {
         Function<String, Optional<String>> parameter = name -> Optional.ofNullable(exchange.queryParam(name));
         try {
-            return Query.ALL
-                    .text(exchange.queryParam("text"))
-                    .actor(exchange.queryParam("actor"))
-                    .subject(exchange.queryParam("subject"))
-                    .action(exchange.queryParam("action"))
-                    .rejected(parameter.apply("rejected").isEmpty() ? null : exchange.booleanParam("rejected"))
-                    .nodeLog(parameter.apply("nodes").isEmpty() ? null : exchange.booleanParam("nodes"))
-                    .since(parameter.apply("since").map(Instant::parse).orElse(null))
-                    .until(parameter.apply("until").map(Instant::parse).orElse(null));
+            return new AuditQuery(
+                    exchange.queryParam("text"),
+                    exchange.queryParam("actor"),
+                    exchange.queryParam("subject"),
+                    exchange.queryParam("action"),
+                    parameter.apply("rejected").isEmpty() ? null : exchange.booleanParam("rejected"),
+                    parameter.apply("nodes").isEmpty() ? null : exchange.booleanParam("nodes"),
+                    parameter.apply("since").map(Instant::parse).orElse(null),
+                    parameter.apply("until").map(Instant::parse).orElse(null));
         } catch (DateTimeParseException e) {
             throw invalid("'since' and 'until' must be RFC 3339 times, such as 2026-01-31T08:00:00Z");
         } catch (IllegalArgumentException e) {

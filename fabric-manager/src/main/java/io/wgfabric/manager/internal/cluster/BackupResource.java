@@ -7,7 +7,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.FabricState;
@@ -38,14 +38,13 @@ public final class BackupResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-// Managers already hold the full state and the sealing key.
+        return List.of(
+                // Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", this::backup, BACKUP, ADMIN, MANAGER)
                         .named(ApiTag.CLUSTER, "downloadBackup")
                         .describedAs("Returns an encrypted backup of the latest cluster state.")
                         .produces("application/octet-stream"));
-}
-
+    }
 
     private void backup(RestExchange exchange) {
         auth.rateLimitAudited(exchange.caller());
@@ -54,10 +53,7 @@ return List.of(
         }
         // The audit entry comes first, so that there is no download without one.
         CompletionStage<FabricState> state = context.fabric()
-                .submit(
-                        exchange.actor(),
-                        new RequestId("backup:" + UUID.randomUUID()),
-                        new DownloadBackup())
+                .submit(exchange.actor(), new RequestId("backup:" + UUID.randomUUID()), new DownloadBackup())
                 .thenApply(CommandOutcome::orThrow)
                 .thenCompose(audited -> context.fabric().freshState());
         support.respondWithBytes(exchange, state, this::seal, permit::release);

@@ -1,26 +1,26 @@
 package io.wgfabric.manager.internal.cluster;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.nodes.NodeApi.Outage;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.cluster.Backup;
 import io.wgfabric.core.internal.codec.StateCodec;
-import io.wgfabric.core.internal.identity.DefaultUserDirectory;
+import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
-import io.wgfabric.manager.internal.nodes.Outage;
 import io.wgfabric.manager.internal.nodes.OutageDetector;
 import io.wgfabric.manager.internal.server.AdvertisedAddresses;
 import io.wgfabric.manager.internal.server.BootstrapCommandSubmitter;
@@ -30,8 +30,8 @@ import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerLauncher;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.RaftReplicaLauncher;
-import io.wgfabric.manager.internal.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.internal.storage.DataDirectory;
+import io.wgfabric.manager.internal.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.internal.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
@@ -199,7 +199,7 @@ public final class BackupRestorer {
                     restored.users().stream()
                             .filter(each ->
                                     each.account() != null && each.account().isInGracePeriod())
-                            .map(DefaultUserDirectory.describer(restored))
+                            .map(UserDirectory.describer(restored))
                             .toList());
         } catch (IOException | RuntimeException e) {
             ManagerLauncher.cleanUp(directory, fabric, true);

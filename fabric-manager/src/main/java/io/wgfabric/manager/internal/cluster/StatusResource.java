@@ -9,33 +9,31 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
 
+import io.wgfabric.api.cluster.ClusterApi.TimeCorrection;
+import io.wgfabric.api.cluster.ClusterStatus;
+import io.wgfabric.api.cluster.ClusterStatus.ClusterTimeInfo;
+import io.wgfabric.api.cluster.ClusterStatus.ManagerInfo;
+import io.wgfabric.api.cluster.ClusterStatus.ManagerRef;
+import io.wgfabric.api.cluster.ClusterStatus.ManagerRole;
+import io.wgfabric.api.cluster.ClusterStatus.RaftInfo;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.internal.state.RaftRole;
+import io.wgfabric.api.keys.KeyApi.SealingKeyRotationInfo;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.core.internal.cluster.ClusterCommands.SetTime;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.presence.ClusterClock;
-import io.wgfabric.manager.client.model.ClusterTimeInfo;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
-import io.wgfabric.manager.client.model.StatusResponse.ManagerRef;
-import io.wgfabric.manager.client.model.StatusResponse.ManagerRole;
-import io.wgfabric.manager.client.model.StatusResponse.RaftInfo;
-import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
 import io.wgfabric.manager.internal.policy.PolicyProblemDetector;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.HealthResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SealingKeyRotationResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -76,17 +74,17 @@ public final class StatusResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(POST, "/v1/sealing-key/rotate", this::rotateSealingKey, ADMIN)
+        return List.of(
+                route(POST, "/v1/sealing-key/rotate", this::rotateSealingKey, ADMIN)
                         .named(ApiTag.KEYS, "rotateSealingKey")
                         .describedAs("Generates a new sealing key (the key that encrypts the cluster"
                                 + " secrets) and re-encrypts the secrets with it.")
-                        .returns(ApiResponses.SealingKeyRotationResponse.class),
-route(POST, "/v1/time", this::setTime, ADMIN)
+                        .returns(SealingKeyRotationInfo.class),
+                route(POST, "/v1/time", this::setTime, ADMIN)
                         .named(ApiTag.CLUSTER, "resetClusterTime")
                         .describedAs("Corrects the cluster's recorded time. Use this after fixing a manager's clock.")
-                        .returns(ApiResponses.SetTimeResponse.class),
-route(GET, "/v1/status", this::status, VIEWER, NODE)
+                        .returns(TimeCorrection.class),
+                route(GET, "/v1/status", this::status, VIEWER, NODE)
                         .named(ApiTag.CLUSTER, "getStatus")
                         .describedAs("Returns a summary of the cluster status.")
                         .query(
@@ -94,18 +92,17 @@ route(GET, "/v1/status", this::status, VIEWER, NODE)
                                 boolean.class,
                                 "Compute a hash of the replicated state at the current"
                                         + " revision, for comparing managers. Admins only.")
-                        .returns(StatusResponse.class),
-route(GET, "/healthz", this::liveness, ANYONE)
+                        .returns(ClusterStatus.class),
+                route(GET, "/healthz", this::liveness, ANYONE)
                         .named(ApiTag.MONITORING, "checkLiveness")
                         .describedAs("Liveness check: succeeds unless a fatal error has stopped this manager's"
                                 + " Raft replica.")
-                        .returns(ApiResponses.HealthResponse.class),
-route(GET, "/readyz", this::readiness, ANYONE)
+                        .returns(HealthResponse.class),
+                route(GET, "/readyz", this::readiness, ANYONE)
                         .named(ApiTag.MONITORING, "checkReadiness")
                         .describedAs("Readiness check: succeeds if this manager can serve requests.")
-                        .returns(ApiResponses.HealthResponse.class));
-}
-
+                        .returns(HealthResponse.class));
+    }
 
     private void status(RestExchange exchange) {
         boolean exact = exchange.booleanParam("digest")
@@ -119,12 +116,12 @@ route(GET, "/readyz", this::readiness, ANYONE)
         return context.fabric().log().status();
     }
 
-    private StatusResponse toResponse(AsyncRestResponder.ReadResult read, boolean exact, ApiCallerIdentity caller) {
+    private ClusterStatus toResponse(AsyncRestResponder.ReadResult read, boolean exact, ApiCallerIdentity caller) {
         FabricStateView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
         Cluster cluster = view.cluster().orElseThrow(() -> unavailable("cluster is not initialized yet"));
-        return new StatusResponse(
+        return new ClusterStatus(
                 cluster.id(),
                 view.node(context.self())
                         .map(StatusResource::ref)
@@ -247,7 +244,7 @@ route(GET, "/readyz", this::readiness, ANYONE)
                 exchange,
                 context.sealing().rotate(exchange.actor(), exchange.requestId()),
                 200,
-                sealing -> new SealingKeyRotationResponse(
+                sealing -> new SealingKeyRotationInfo(
                         sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
     }
 
@@ -270,9 +267,9 @@ route(GET, "/readyz", this::readiness, ANYONE)
                         .orElseThrow());
     }
 
-    private SetTimeResponse toTimeResponse(Event.TimeSet event) {
+    private TimeCorrection toTimeResponse(Event.TimeSet event) {
         FabricStateView view = context.fabric().view();
-        return new SetTimeResponse(
+        return new TimeCorrection(
                 event.before(),
                 event.now(),
                 event.releasedEarly().stream()
@@ -353,4 +350,11 @@ route(GET, "/readyz", this::readiness, ANYONE)
                         ? seconds / 60 + " min"
                         : seconds < 864_000 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
     }
+
+    /**
+     * The result of a successful health check.
+     *
+     * @param status always {@code ok}; a failed check has the HTTP status 503
+     */
+    public record HealthResponse(String status) {}
 }

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.configs;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import java.time.Duration;

@@ -38,32 +38,30 @@ public final class NetmapStreamResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/watch", this::watch, NODE, PENDING)
-                        .named(ApiTag.AGENT, "watchNetmap")
-                        .describedAs("Streams netmap updates as JSON lines.")
-                        .query(
-                                "epoch",
-                                long.class,
-                                "Epoch of the latest netmap that the node has seen. The epoch increases"
-                                        + " when the cluster is recovered or restored from a backup.")
-                        .query(
-                                "revision",
-                                long.class,
-                                "Revision of the latest netmap that the node has seen; the stream resumes from it.")
-                        .query(
-                                "signer",
-                                String.class,
-                                "Thumbprint of the key that signed the node's latest netmap. If it matches the"
-                                        + " current signing key, the manager can send only the changes;"
-                                        + " otherwise it sends a full netmap.")
-                        .query(
-                                "digest",
-                                String.class,
-                                "Hexadecimal digest of that netmap, by which a restarted manager recognizes it.")
-                        .produces("application/x-ndjson"));
-}
-
+        return List.of(route(GET, "/v1/watch", this::watch, NODE, PENDING)
+                .named(ApiTag.AGENT, "watchNetmap")
+                .describedAs("Streams netmap updates as JSON lines.")
+                .query(
+                        "epoch",
+                        long.class,
+                        "Epoch of the latest netmap that the node has seen. The epoch increases"
+                                + " when the cluster is recovered or restored from a backup.")
+                .query(
+                        "revision",
+                        long.class,
+                        "Revision of the latest netmap that the node has seen; the stream resumes from it.")
+                .query(
+                        "signer",
+                        String.class,
+                        "Thumbprint of the key that signed the node's latest netmap. If it matches the"
+                                + " current signing key, the manager can send only the changes;"
+                                + " otherwise it sends a full netmap.")
+                .query(
+                        "digest",
+                        String.class,
+                        "Hexadecimal digest of that netmap, by which a restarted manager recognizes it.")
+                .produces("application/x-ndjson"));
+    }
 
     private void watch(RestExchange exchange) {
         NetmapUpdate.WatchPosition position = parsePosition(exchange);

@@ -16,8 +16,8 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -125,7 +125,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     private volatile @Nullable String unavailableReason;
 
-    public NetmapUpdateSender(RestApiDependencies context, Duration stallTimeout, Duration keepaliveInterval, int maxStreams) {
+    public NetmapUpdateSender(
+            RestApiDependencies context, Duration stallTimeout, Duration keepaliveInterval, int maxStreams) {
         this.keepaliveInterval = keepaliveInterval;
         this.context = context;
         limiter = new FairConnectionLimiter<>(maxStreams, MAX_STREAMS_PER_NODE, false);

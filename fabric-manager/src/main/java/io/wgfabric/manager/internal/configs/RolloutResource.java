@@ -8,13 +8,12 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.configs.ConfigApi.PendingNode;
+import io.wgfabric.api.configs.ConfigApi.Rollout;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.PendingNode;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -38,14 +37,12 @@ public final class RolloutResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/rollout", this::show, VIEWER, MANAGER)
-                        .named(ApiTag.CLUSTER, "getRollout")
-                        .describedAs("Lists the online nodes that have not applied a change yet.")
-                        .query("revision", long.class, "State revision of the change. Default: the latest.")
-                        .returns(ApiResponses.RolloutResponse.class));
-}
-
+        return List.of(route(GET, "/v1/rollout", this::show, VIEWER, MANAGER)
+                .named(ApiTag.CLUSTER, "getRollout")
+                .describedAs("Lists the online nodes that have not applied a change yet.")
+                .query("revision", long.class, "State revision of the change. Default: the latest.")
+                .returns(Rollout.class));
+    }
 
     private void show(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
@@ -57,11 +54,11 @@ route(GET, "/v1/rollout", this::show, VIEWER, MANAGER)
                     .filter(this::hasRunningTunnel)
                     .flatMap(node -> asPending(view, node, target).stream())
                     .toList();
-            return new RolloutResponse(
+            return new Rollout(
                     target.revision(),
                     view.nodes().size(),
                     pending.size(),
-                    pending.stream().limit(RolloutResponse.MAX_NODES).toList());
+                    pending.stream().limit(Rollout.MAX_NODES).toList());
         });
     }
 

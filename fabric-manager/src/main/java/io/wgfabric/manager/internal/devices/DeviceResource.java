@@ -12,18 +12,19 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.devices.DeviceApi.AddedDevice;
+import io.wgfabric.api.devices.DeviceApi.DeviceImportPreview;
+import io.wgfabric.api.devices.DeviceApi.GatewayList;
+import io.wgfabric.api.devices.DeviceConfig;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.devices.ServerImport;
+import io.wgfabric.api.internal.requests.AddDeviceRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.AddDeviceRequest;
-import io.wgfabric.api.node.DeviceConfig;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.internal.devices.DeviceMessages.DeviceJoinRequest;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.core.internal.devices.DeviceMessages;
+import io.wgfabric.core.internal.devices.DeviceJoinRequest;
 import io.wgfabric.core.internal.devices.DeviceService;
-import io.wgfabric.manager.client.model.AddDeviceResponse;
 import io.wgfabric.manager.internal.nodes.NodeResource;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
@@ -44,7 +45,6 @@ import java.util.function.Function;
 public final class DeviceResource {
     private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
 
-
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
@@ -54,52 +54,51 @@ public final class DeviceResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/nodes/{id}/gateway-keys", this::gatewayKeys, ITSELF)
+        return List.of(
+                route(GET, "/v1/nodes/{id}/gateway-keys", this::gatewayKeys, ITSELF)
                         .named(ApiTag.AGENT, "getGatewayKeys")
                         .describedAs("Returns the WireGuard keys for a node's tunnels to agentless devices.")
                         .parameter(NODE_ID)
                         .returns(GatewayKeys.class),
-route(POST, "/v1/devices", this::add, OPERATOR, MANAGER)
+                route(POST, "/v1/devices", this::add, OPERATOR, MANAGER)
                         .named(ApiTag.DEVICES, "addDevice")
                         .describedAs(
                                 "Adds a device (a node without an agent). Its configuration file is returned only once.")
                         .accepts(AddDeviceRequest.class)
-                        .returns(201, AddDeviceResponse.class),
-route(POST, "/v1/devices/join", this::join, ANYONE)
+                        .returns(201, AddedDevice.class),
+                route(POST, "/v1/devices/join", this::join, ANYONE)
                         .named(ApiTag.DEVICES, "joinDevice")
                         .describedAs("Adds a device (an agentless WireGuard client) using a join token.")
-                        .accepts(DeviceMessages.DeviceJoinRequest.class)
-                        .returns(201, AddDeviceResponse.class)
+                        .accepts(DeviceJoinRequest.class)
+                        .returns(201, AddedDevice.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
-route(POST, "/v1/devices/import", this::importServer, ADMIN, MANAGER)
+                route(POST, "/v1/devices/import", this::importServer, ADMIN, MANAGER)
                         .named(ApiTag.DEVICES, "importDevices")
                         .describedAs("Migrates an existing WireGuard server into the cluster."
                                 + " Its clients are added as agentless devices.")
-                        .accepts(DeviceMessages.DeviceImportRequest.class)
+                        .accepts(ServerImport.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceMessages.GatewayList.class),
-route(POST, "/v1/devices/import/preview", this::previewImport, ADMIN, MANAGER)
+                        .returns(GatewayList.class),
+                route(POST, "/v1/devices/import/preview", this::previewImport, ADMIN, MANAGER)
                         .named(ApiTag.DEVICES, "previewDeviceImport")
                         .describedAs("Validates an import without changing anything. Assumes that the gateways"
                                 + " advertise the routes, offer to be hubs and have freed the port.")
-                        .accepts(DeviceMessages.DeviceImportRequest.class)
+                        .accepts(ServerImport.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceMessages.DeviceImportPreview.class),
-route(GET, "/v1/gateways", this::listGateways, VIEWER, MANAGER)
+                        .returns(DeviceImportPreview.class),
+                route(GET, "/v1/gateways", this::listGateways, VIEWER, MANAGER)
                         .named(ApiTag.DEVICES, "getGateways")
                         .describedAs("Returns the gateways (nodes that accept agentless WireGuard clients)"
                                 + " and the endpoint that those clients connect to.")
-                        .returns(DeviceMessages.GatewayList.class),
-route(PUT, "/v1/gateways", this::setGateways, ADMIN, MANAGER)
+                        .returns(GatewayList.class),
+                route(PUT, "/v1/gateways", this::setGateways, ADMIN, MANAGER)
                         .named(ApiTag.DEVICES, "setGateways")
                         .describedAs("Configures the gateways (nodes that accept agentless WireGuard clients).")
-                        .accepts(DeviceMessages.SetGatewaysRequest.class)
+                        .accepts(GatewayChange.class)
                         .withoutIdempotencyKey()
-                        .returns(DeviceMessages.GatewayList.class));
-}
-
+                        .returns(GatewayList.class));
+    }
 
     private void add(RestExchange exchange) {
         AddDeviceRequest body = exchange.parseBody(AddDeviceRequest.class);
@@ -126,17 +125,17 @@ route(PUT, "/v1/gateways", this::setGateways, ADMIN, MANAGER)
                     providedKey == null ? QrImage.of(file).map(QrImage::svg).orElse(null) : null;
             FabricStateView view = context.fabric().view();
             boolean pending = view.node(config.id()).filter(Node::isPending).isPresent();
-            return new AddDeviceResponse(config, fileName, file, qrCode, pending);
+            return new AddedDevice(config, fileName, file, qrCode, pending);
         });
     }
 
     private void importServer(RestExchange exchange) {
-        DeviceImportRequest server = exchange.parseBody(DeviceImportRequest.class);
+        ServerImport server = exchange.parseBody(ServerImport.class);
         support.respondAsync(exchange, context.devices().importServer(exchange.actor(), exchange.requestId(), server));
     }
 
     private void previewImport(RestExchange exchange) {
-        DeviceImportRequest server = exchange.parseBody(DeviceImportRequest.class);
+        ServerImport server = exchange.parseBody(ServerImport.class);
         support.respondAsync(exchange, context.devices().previewImport(exchange.actor(), exchange.requestId(), server));
     }
 
@@ -145,7 +144,7 @@ route(PUT, "/v1/gateways", this::setGateways, ADMIN, MANAGER)
     }
 
     private void setGateways(RestExchange exchange) {
-        SetGatewaysRequest body = exchange.parseBody(SetGatewaysRequest.class);
+        GatewayChange body = exchange.parseBody(GatewayChange.class);
         support.respondAsync(exchange, context.devices().setGateways(exchange.actor(), exchange.requestId(), body));
     }
 
@@ -157,7 +156,7 @@ route(PUT, "/v1/gateways", this::setGateways, ADMIN, MANAGER)
                     .keysFor(node.id())
                     .orElseThrow(() -> new ProblemDetailsException(
                             403,
-                            CommandRejection.Reason.NOT_ALLOWED,
+                            ProblemType.NOT_ALLOWED,
                             "only a gateway node may fetch the WireGuard keys for agentless devices"));
             exchange.sendJson(200, keys);
         } catch (CryptoException e) {

@@ -1,17 +1,17 @@
 package io.wgfabric.manager.internal.devices;
 
-import static io.wgfabric.core.internal.configs.WireGuardConfigSyntax.join;
-import static io.wgfabric.core.internal.configs.WireGuardConfigSyntax.line;
 import static io.wgfabric.protocol.internal.peering.FixedTunnel.KEEPALIVE_SECONDS;
+import static io.wgfabric.protocol.internal.peering.WireGuardConfigSyntax.join;
+import static io.wgfabric.protocol.internal.peering.WireGuardConfigSyntax.line;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceConfig;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceConfig;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.core.internal.configs.WireGuardConfigSyntax;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.peering.WireGuardConfigSyntax;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;

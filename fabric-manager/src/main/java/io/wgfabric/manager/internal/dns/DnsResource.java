@@ -12,20 +12,20 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.dns.DnsApi.DnsInfo;
+import io.wgfabric.api.dns.DnsApi.DnsNameInfo;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.internal.state.DnsRecordType;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.client.internal.dns.DnsMessages.AddDnsRecordRequest;
+import io.wgfabric.client.internal.dns.DnsMessages.SetDomainRequest;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
-import io.wgfabric.manager.client.model.DnsNameInfo;
-import io.wgfabric.manager.client.model.DnsResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddDnsRecordRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetDomainRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -44,42 +44,41 @@ public final class DnsResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/dns", this::list, VIEWER, MANAGER)
+        return List.of(
+                route(GET, "/v1/dns", this::list, VIEWER, MANAGER)
                         .named(ApiTag.DNS, "getDnsSettings")
                         .describedAs("Returns the cluster's DNS domain and records.")
                         .query("custom-only", boolean.class, "Omit the records for the names of nodes.")
-                        .returns(DnsResponse.class),
-route(POST, "/v1/dns/records", this::add, OPERATOR, MANAGER)
+                        .returns(DnsInfo.class),
+                route(POST, "/v1/dns/records", this::add, OPERATOR, MANAGER)
                         .named(ApiTag.DNS, "addDnsRecord")
                         .describedAs("Adds a custom DNS record.")
-                        .accepts(ApiRequests.AddDnsRecordRequest.class)
-                        .returns(DnsResponse.class),
-route(DELETE, "/v1/dns/records/{name}", this::remove, OPERATOR, MANAGER)
+                        .accepts(AddDnsRecordRequest.class)
+                        .returns(DnsInfo.class),
+                route(DELETE, "/v1/dns/records/{name}", this::remove, OPERATOR, MANAGER)
                         .named(ApiTag.DNS, "removeDnsRecords")
                         .describedAs("Removes all custom DNS records that have the given name.")
                         .parameter(path("name", DnsName.class, "Name of the records, without the domain."))
-                        .returns(DnsResponse.class),
-route(PUT, "/v1/dns/domain", this::setDomain, ADMIN)
+                        .returns(DnsInfo.class),
+                route(PUT, "/v1/dns/domain", this::setDomain, ADMIN)
                         .named(ApiTag.DNS, "setDnsDomain")
                         .describedAs("Sets the cluster's DNS domain.")
-                        .accepts(ApiRequests.SetDomainRequest.class)
-                        .returns(DnsResponse.class),
-route(PUT, "/v1/dns/upstreams", this::setUpstream, ADMIN)
+                        .accepts(SetDomainRequest.class)
+                        .returns(DnsInfo.class),
+                route(PUT, "/v1/dns/upstreams", this::setUpstream, ADMIN)
                         .named(ApiTag.DNS, "setDnsUpstream")
                         .describedAs("Sets the DNS servers that resolve a private domain."
                                 + " An empty server list stops forwarding queries to them.")
                         .accepts(DnsUpstream.class)
-                        .returns(DnsResponse.class));
-}
-
+                        .returns(DnsInfo.class));
+    }
 
     private void list(RestExchange exchange) {
         boolean customOnly = exchange.booleanParam("custom-only");
         support.respondToRead(exchange, read -> toResponse(read.view(), customOnly, read.staleFlag()));
     }
 
-    private static DnsResponse toResponse(FabricStateView view, boolean customOnly, @Nullable Boolean stale) {
+    private static DnsInfo toResponse(FabricStateView view, boolean customOnly, @Nullable Boolean stale) {
         DnsSettings dns = view.cluster().map(Cluster::dns).orElse(DnsSettings.DEFAULT);
         List<DnsNameInfo> names = new ArrayList<>();
         view.nodes().stream()
@@ -88,7 +87,7 @@ route(PUT, "/v1/dns/upstreams", this::setUpstream, ADMIN)
                         .map(address -> new DnsRecord(node.name(), address.toString()))
                         .forEach(record -> names.add(row(record, true))));
         dns.records().forEach(record -> names.add(row(record, false)));
-        return new DnsResponse(dns.domain(), names, dns.upstreams(), stale);
+        return new DnsInfo(dns.domain(), names, dns.upstreams(), stale);
     }
 
     private static DnsNameInfo row(DnsRecord record, boolean node) {
@@ -100,7 +99,7 @@ route(PUT, "/v1/dns/upstreams", this::setUpstream, ADMIN)
         String type = body.type();
         DnsRecord record = validated(() -> type == null
                 ? new DnsRecord(body.name(), body.target())
-                : DnsRecord.of(body.name(), DnsRecord.Type.parse(type), body.target()));
+                : DnsRecord.of(body.name(), DnsRecordType.parse(type), body.target()));
         submit(exchange, new ChangeDns(null, List.of(record), List.of()));
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.flows;
 
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package io.wgfabric.manager.internal.flows;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowRecord.Party;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.FlowRecord.Party;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.flows;
 
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowResult;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

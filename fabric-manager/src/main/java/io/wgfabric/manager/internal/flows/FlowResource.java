@@ -10,9 +10,9 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;

@@ -1,10 +1,10 @@
 package io.wgfabric.manager.internal.flows;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.manager.internal.flows.FlowBatch.Flow;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;

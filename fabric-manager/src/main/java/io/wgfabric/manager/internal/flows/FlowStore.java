@@ -1,11 +1,11 @@
 package io.wgfabric.manager.internal.flows;
 
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.wire.FlowReport;
@@ -160,7 +160,7 @@ public final class FlowStore implements AutoCloseable {
     private boolean isEnabled() {
         return fabric.view()
                 .cluster()
-                .filter(cluster -> cluster.meshSettings().hasFlowLogs())
+                .filter(cluster -> cluster.meshSettings().flowLogs())
                 .isPresent();
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.flows;
 
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.manager.internal.flows.FlowBatch.Flow;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;

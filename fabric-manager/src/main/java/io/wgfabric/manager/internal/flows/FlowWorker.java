@@ -1,17 +1,17 @@
 package io.wgfabric.manager.internal.flows;
 
 import io.micrometer.core.instrument.util.NamedThreadFactory;
-import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.wire.FlowReport;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package io.wgfabric.manager.internal.flows;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.flows.FlowRecord.Party;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.policy.FlowRecord.Party;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.policy.PolicyEvaluator;
 import io.wgfabric.manager.internal.flows.FlowBatch.Flow;

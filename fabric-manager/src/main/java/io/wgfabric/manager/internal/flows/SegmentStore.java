@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.flows;
 
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.jgroups.internal.storage.Frames;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
@@ -12,8 +12,8 @@ import java.io.FileInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;

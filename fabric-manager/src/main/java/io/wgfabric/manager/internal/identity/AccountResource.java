@@ -7,10 +7,10 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -18,28 +18,27 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.identity.DefaultUserDirectory;
 import io.wgfabric.core.internal.identity.EnrollmentService;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
+import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.manager.internal.identity.AccountMessages.AccountCredential;
+import io.wgfabric.manager.internal.identity.AccountMessages.NodeApproval;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
 import io.wgfabric.manager.internal.rest.CsrfGuard;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.WebUiAssets;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
-import io.wgfabric.manager.internal.rest.messages.UserMessages.AccountCredential;
-import io.wgfabric.manager.internal.rest.messages.UserMessages.NodeApproval;
-import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInRequest;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInResult;
-import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -91,17 +90,17 @@ public final class AccountResource {
                 route(GET, "/v1/account", this::show, ACCOUNT)
                         .named(ApiTag.ACCOUNT, "getAccount")
                         .describedAs("Returns the signed-in user and their nodes.")
-                        .returns(UserMessages.Account.class),
+                        .returns(AccountMessages.Account.class),
                 route(POST, "/v1/account/approvals/preview", this::previewApproval, ACCOUNT)
                         .named(ApiTag.ACCOUNT, "previewNodeApproval")
                         .describedAs("Describes the node that asks for approval.")
-                        .accepts(UserMessages.NodeApprovalRequest.class)
+                        .accepts(AccountMessages.NodeApprovalRequest.class)
                         .returns(NodeApproval.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/account/approvals", this::approve, ACCOUNT)
                         .named(ApiTag.ACCOUNT, "approveOwnNode")
                         .describedAs("Approves a node, which then belongs to the user.")
-                        .accepts(UserMessages.NodeApprovalRequest.class)
+                        .accepts(AccountMessages.NodeApprovalRequest.class)
                         .withoutIdempotencyKey()
                         .failsWith(409),
                 route(POST, "/v1/account/device-tokens", this::enrollDevice, ACCOUNT)
@@ -112,12 +111,12 @@ public final class AccountResource {
                         .named(ApiTag.ACCOUNT, "renewOwnNode")
                         .describedAs("Restarts the lifetime of one of the user's nodes.")
                         .parameter(NODE)
-                        .returns(UserMessages.Account.class),
+                        .returns(AccountMessages.Account.class),
                 route(DELETE, "/v1/account/nodes/{id}", this::remove, ACCOUNT)
                         .named(ApiTag.ACCOUNT, "removeOwnNode")
                         .describedAs("Permanently removes one of the user's nodes.")
                         .parameter(NODE)
-                        .returns(UserMessages.Account.class));
+                        .returns(AccountMessages.Account.class));
     }
 
     private void startSignIn(RestExchange exchange) {
@@ -154,10 +153,10 @@ public final class AccountResource {
         support.respondToRead(exchange.noStore(), read -> account(exchange, read.view()));
     }
 
-    private UserMessages.Account account(RestExchange exchange, FabricStateView view) {
-        User user = DefaultUserDirectory.find(view, exchange.actor().id());
-        return new UserMessages.Account(
-                DefaultUserDirectory.describer(view).apply(user),
+    private AccountMessages.Account account(RestExchange exchange, FabricStateView view) {
+        User user = UserDirectory.find(view, exchange.actor().id());
+        return new AccountMessages.Account(
+                UserDirectory.describer(view).apply(user),
                 view.cluster()
                         .map(Cluster::provider)
                         .map(IdentityProvider::nodes)
@@ -174,10 +173,10 @@ public final class AccountResource {
         return view.nodes().stream().filter(node -> node.isOwnedBy(user));
     }
 
-    private UserMessages.OwnedNode row(FabricStateView view, Node node) {
+    private AccountMessages.OwnedNode row(FabricStateView view, Node node) {
         Optional<SignInStatus> signIn =
                 SignInExpiry.of(view, node, context.fabric().time());
-        return new UserMessages.OwnedNode(
+        return new AccountMessages.OwnedNode(
                 node.id(),
                 node.name(),
                 node.role(),
@@ -201,7 +200,7 @@ public final class AccountResource {
     }
 
     private static String approvalRequest(RestExchange exchange) {
-        return exchange.parseBody(UserMessages.NodeApprovalRequest.class).request();
+        return exchange.parseBody(AccountMessages.NodeApprovalRequest.class).request();
     }
 
     private void enrollDevice(RestExchange exchange) {
@@ -235,8 +234,8 @@ public final class AccountResource {
                         .flatMap(current::removedNode)
                         .map(RemovedNode::node)
                         .filter(removed -> removed.isOwnedBy(exchange.actor().id())))
-                .orElseThrow(() ->
-                        new ProblemDetailsException(404, Reason.NODE_UNKNOWN, "you own no such node; reload the page"));
+                .orElseThrow(() -> new ProblemDetailsException(
+                        404, ProblemType.NODE_UNKNOWN, "you own no such node; reload the page"));
         support.respondToCommand(exchange, command.apply(node.id()), 200, view -> account(exchange, view));
     }
 }

@@ -1,10 +1,10 @@
 package io.wgfabric.manager.internal.identity;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Provenance;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import java.time.Duration;

@@ -11,18 +11,16 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.identity.IdentityProviderSettings;
+import io.wgfabric.api.identity.SignInApi.IdentityProviderHealth;
+import io.wgfabric.api.identity.SignInApi.IdentityProviderStatus;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenRequest;
+import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.rest.AuthFilter;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenRequest;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -51,41 +49,40 @@ public final class IdentityProviderResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/identity-provider", this::show, VIEWER, MANAGER)
+        return List.of(
+                route(GET, "/v1/identity-provider", this::show, VIEWER, MANAGER)
                         .named(ApiTag.OPERATORS, "getIdentityProvider")
                         .describedAs("Returns the identity provider settings and the mapping from groups to roles.")
-                        .returns(ApiResponses.IdentityProviderResponse.class),
-route(PUT, "/v1/identity-provider", this::set, ADMIN)
+                        .returns(IdentityProviderStatus.class),
+                route(PUT, "/v1/identity-provider", this::set, ADMIN)
                         .named(ApiTag.OPERATORS, "setIdentityProvider")
                         .describedAs("Sets the identity provider. Role changes apply"
                                 + " immediately, including to open sessions.")
                         .query("dry-run", boolean.class, "Only report whether the request would change anything.")
-                        .accepts(ApiRequests.IdentityProviderSettings.class)
-                        .returns(ApiResponses.IdentityProviderResponse.class),
-route(DELETE, "/v1/identity-provider", this::remove, ADMIN)
+                        .accepts(IdentityProviderSettings.class)
+                        .returns(IdentityProviderStatus.class),
+                route(DELETE, "/v1/identity-provider", this::remove, ADMIN)
                         .named(ApiTag.OPERATORS, "removeIdentityProvider")
                         .describedAs("Removes the identity provider, revoking access for all its users.")
-                        .returns(ApiResponses.IdentityProviderResponse.class),
-route(GET, "/v1/identity-provider/health", this::check, VIEWER, MANAGER)
+                        .returns(IdentityProviderStatus.class),
+                route(GET, "/v1/identity-provider/health", this::check, VIEWER, MANAGER)
                         .named(ApiTag.OPERATORS, "checkIdentityProvider")
                         .describedAs("Tests the identity provider from this manager.")
-                        .returns(SignInMessages.IdentityProviderHealth.class),
-route(POST, "/v1/sign-in/device", this::startDeviceSignIn, ANYONE)
+                        .returns(IdentityProviderHealth.class),
+                route(POST, "/v1/sign-in/device", this::startDeviceSignIn, ANYONE)
                         .named(ApiTag.SESSIONS, "startDeviceSignIn")
                         .describedAs("Starts a sign-in that the user confirms in a browser.")
                         .returns(SignInMessages.DeviceSignIn.class)
                         .withoutIdempotencyKey()
                         .failsWith(401, 424),
-route(POST, "/v1/sign-in/token", this::issueToken, ANYONE)
+                route(POST, "/v1/sign-in/token", this::issueToken, ANYONE)
                         .named(ApiTag.SESSIONS, "issueUserToken")
                         .describedAs("Exchanges a device code for a user credential that lasts 12 hours.")
                         .accepts(SignInMessages.UserTokenRequest.class)
                         .returns(SignInMessages.UserTokenResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(401, 403, 424));
-}
-
+    }
 
     private void show(RestExchange exchange) {
         support.respondToRead(
@@ -95,7 +92,7 @@ route(POST, "/v1/sign-in/token", this::issueToken, ANYONE)
 
     private void set(RestExchange exchange) {
         IdentityProviderSettings settings = exchange.parseBody(IdentityProviderSettings.class);
-        IdentityProvider provider = validated(settings::provider);
+        IdentityProvider provider = validated(() -> ProviderSettingsMapper.toProvider(settings));
         if (provider.ca() != null) {
             validated(() -> ProviderTrustManager.context(provider.ca()));
         }
@@ -113,8 +110,9 @@ route(POST, "/v1/sign-in/token", this::issueToken, ANYONE)
         support.respondToCommand(exchange, new SetIdentityProvider(null), 200, view -> toResponse(null, null));
     }
 
-    private static IdentityProviderResponse toResponse(@Nullable IdentityProvider provider, @Nullable Boolean changed) {
-        return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider), changed);
+    private static IdentityProviderStatus toResponse(@Nullable IdentityProvider provider, @Nullable Boolean changed) {
+        return new IdentityProviderStatus(
+                provider == null ? null : ProviderSettingsMapper.toSettings(provider), changed);
     }
 
     private void check(RestExchange exchange) {

@@ -10,10 +10,12 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.identity.SignInApi.JoinRules;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.client.internal.identity.IdentityMessages.SetJoinRulesRequest;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.identity.EnrollmentService;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
@@ -21,7 +23,6 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
-import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -55,12 +56,12 @@ public final class JoinRuleResource {
                 route(GET, "/v1/join-rules", this::list, VIEWER, MANAGER)
                         .named(ApiTag.TOKENS, "listJoinRules")
                         .describedAs("Lists the rules that admit workloads by the JWT of their platform.")
-                        .returns(UserMessages.JoinRulesResponse.class),
+                        .returns(JoinRules.class),
                 route(PUT, "/v1/join-rules", this::set, ADMIN)
                         .named(ApiTag.TOKENS, "setJoinRules")
                         .describedAs("Replaces all join rules. The nodes that they have admitted stay.")
-                        .accepts(UserMessages.SetJoinRulesRequest.class)
-                        .returns(UserMessages.JoinRulesResponse.class),
+                        .accepts(SetJoinRulesRequest.class)
+                        .returns(JoinRules.class),
                 route(POST, "/v1/join/workload", this::exchange, ANYONE)
                         .named(ApiTag.AGENT, "exchangeWorkloadToken")
                         .describedAs("Exchanges a workload's JWT for a join token. Each JWT admits one node.")
@@ -74,13 +75,12 @@ public final class JoinRuleResource {
         support.respondToRead(exchange, read -> toResponse(read.view()));
     }
 
-    private UserMessages.JoinRulesResponse toResponse(FabricStateView view) {
-        return new UserMessages.JoinRulesResponse(view.joinRules(), keyring.clusterPin());
+    private JoinRules toResponse(FabricStateView view) {
+        return new JoinRules(view.joinRules(), keyring.clusterPin());
     }
 
     private void set(RestExchange exchange) {
-        List<JoinRule> rules =
-                exchange.parseBody(UserMessages.SetJoinRulesRequest.class).rules();
+        List<JoinRule> rules = exchange.parseBody(SetJoinRulesRequest.class).rules();
         for (JoinRule rule : rules) {
             Optional.ofNullable(rule.jwks()).ifPresent(keys -> validated(() -> WorkloadJwt.parseKeys(keys)));
             Optional.ofNullable(rule.ca()).ifPresent(ca -> validated(() -> ProviderTrustManager.context(ca)));

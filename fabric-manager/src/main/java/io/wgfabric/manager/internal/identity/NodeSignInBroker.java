@@ -3,30 +3,30 @@ package io.wgfabric.manager.internal.identity;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
 import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.EnrollmentService;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
+import io.wgfabric.manager.internal.identity.AccountMessages.AccountCredential;
+import io.wgfabric.manager.internal.identity.AccountMessages.NodeApproval;
+import io.wgfabric.manager.internal.identity.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
+import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
+import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.DeviceSignIn;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
-import io.wgfabric.manager.internal.rest.messages.UserMessages.AccountCredential;
-import io.wgfabric.manager.internal.rest.messages.UserMessages.NodeApproval;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
@@ -217,9 +217,7 @@ public final class NodeSignInBroker {
     private CompletionStage<Void> approve(Actor user, Request request) {
         NodeId node = request.node().node();
         if (node != null) {
-            return submit(
-                    user,
-                    new RenewSignIn(requireOwned(user, node).id()));
+            return submit(user, new RenewSignIn(requireOwned(user, node).id()));
         }
         if (fabric.view().token(request.token()).isPresent()) {
             throw invalid("this node has already been approved; check its terminal");
@@ -232,7 +230,7 @@ public final class NodeSignInBroker {
                 .node(id)
                 .filter(node -> node.isOwnedBy(user.id()))
                 .orElseThrow(() -> new ProblemDetailsException(
-                        403, Reason.NOT_ALLOWED, "this node belongs to another user; sign in as its owner"));
+                        403, ProblemType.NOT_ALLOWED, "this node belongs to another user; sign in as its owner"));
     }
 
     private CompletionStage<Void> submit(Actor user, Command command) {
@@ -251,7 +249,7 @@ public final class NodeSignInBroker {
                 .orElseThrow(
                         () -> new ProblemDetailsException(
                                 403,
-                                Reason.NOT_ALLOWED,
+                                ProblemType.NOT_ALLOWED,
                                 "users cannot add nodes to this cluster; ask an admin for a join token, or to set signIn.nodes"));
     }
 

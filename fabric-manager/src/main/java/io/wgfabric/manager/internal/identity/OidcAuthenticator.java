@@ -3,21 +3,21 @@ package io.wgfabric.manager.internal.identity;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
 import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.identity.SignInApi.IdentityProviderHealth;
 import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.identity.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
+import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.DeviceSignIn;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.IdentityProviderHealth;
-import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.io.IOException;
@@ -183,7 +183,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 .flatMap(provider -> DEVICE_CODE.open(store.sessionCipher(), provider, deviceCode))
                 .orElseThrow(() -> new ProblemDetailsException(
                         401,
-                        ApiProblemType.UNAUTHENTICATED,
+                        ProblemType.UNAUTHENTICATED,
                         "this sign-in is invalid, or the cluster's identity provider or keys have changed"));
         return pollStep(
                 remoteAddress,
@@ -255,13 +255,11 @@ public final class OidcAuthenticator implements AutoCloseable {
     private static RuntimeException toProblem(Throwable failure) {
         Throwable cause = ProblemDetails.unwrap(failure);
         if (cause instanceof SignInRejectedException) {
-            return new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage()));
+            return new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage()));
         }
         return cause instanceof IOException
                 ? new ProblemDetailsException(
-                        424,
-                        ApiProblemType.PROVIDER_FAILED,
-                        cause.getMessage() + "; operator credential files still work")
+                        424, ProblemType.PROVIDER_FAILED, cause.getMessage() + "; operator credential files still work")
                 : new CompletionException(cause);
     }
 

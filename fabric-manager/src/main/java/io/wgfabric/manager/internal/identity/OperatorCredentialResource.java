@@ -10,28 +10,27 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.identity.OperatorInfo;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.client.internal.identity.IdentityMessages.AccessItemList;
+import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorRequest;
+import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorResponse;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.identity.DefaultUserDirectory;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.CreateOperatorRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
-import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
-import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -57,29 +56,28 @@ public final class OperatorCredentialResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(POST, "/v1/operators", this::create, ADMIN, MANAGER)
+        return List.of(
+                route(POST, "/v1/operators", this::create, ADMIN, MANAGER)
                         .named(ApiTag.OPERATORS, "createOperator")
                         .describedAs("Creates an API credential for a person or program."
                                 + " The caller generates the secret and sends only its hash.")
-                        .accepts(ApiRequests.CreateOperatorRequest.class)
+                        .accepts(CreateOperatorRequest.class)
                         .returns(201, CreateOperatorResponse.class),
-route(GET, "/v1/operators", this::list, VIEWER, MANAGER)
+                route(GET, "/v1/operators", this::list, VIEWER, MANAGER)
                         .named(ApiTag.OPERATORS, "listOperators")
                         .describedAs("Lists operator credentials, ordered by ID.")
                         .returnsPage(OperatorInfo.class),
-route(GET, "/v1/operators/{operator}/created", this::listCreated, VIEWER, MANAGER)
+                route(GET, "/v1/operators/{operator}/created", this::listCreated, VIEWER, MANAGER)
                         .named(ApiTag.OPERATORS, "listCreatedByOperator")
                         .describedAs("Lists what a credential has created that still grants access.")
                         .parameter(path(
                                 "operator", String.class, "Name of the operator, or its ID, even after a revocation."))
-                        .returns(UserMessages.AccessItemList.class),
-route(DELETE, "/v1/operators/{operator}", this::revoke, ADMIN)
+                        .returns(AccessItemList.class),
+                route(DELETE, "/v1/operators/{operator}", this::revoke, ADMIN)
                         .named(ApiTag.OPERATORS, "revokeOperator")
                         .describedAs("Revokes an operator credential by ID or name.")
                         .parameter(path("operator", String.class, "ID or name of the operator.")));
-}
-
+    }
 
     private void create(RestExchange exchange) {
         CreateOperatorRequest body = exchange.parseBody(CreateOperatorRequest.class);
@@ -109,7 +107,7 @@ route(DELETE, "/v1/operators/{operator}", this::revoke, ADMIN)
                 operator.id(),
                 operator.name(),
                 operator.role().text(),
-                operator.tags(),
+                Optional.ofNullable(operator.tags()),
                 owner,
                 operator.expires(),
                 context.credentialUses().provenanceOf(operator),
@@ -122,7 +120,7 @@ route(DELETE, "/v1/operators/{operator}", this::revoke, ADMIN)
             String id = OperatorId.isValid(idOrName)
                     ? idOrName
                     : findByName(read.view(), idOrName).text();
-            return new UserMessages.AccessItemList(DefaultUserDirectory.inventoryOf(
+            return new AccessItemList(UserDirectory.inventoryOf(
                     read.view(), id, false, context.fabric().time()));
         });
     }
@@ -147,7 +145,7 @@ route(DELETE, "/v1/operators/{operator}", this::revoke, ADMIN)
                 .map(Operator::id)
                 .findFirst()
                 .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
-                        Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
+                        ProblemType.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
     }
 
     private CreateOperatorResponse createdResponse(Operator operator, FabricStateView view) {

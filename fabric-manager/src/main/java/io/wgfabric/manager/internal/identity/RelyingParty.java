@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.identity;
 
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
+import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.ProviderClaims;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import java.io.IOException;

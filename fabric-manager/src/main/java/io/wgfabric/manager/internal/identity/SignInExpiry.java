@@ -6,7 +6,7 @@ import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,14 +1,14 @@
 package io.wgfabric.manager.internal.identity;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.ProviderAccount.CheckResult;
 import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.ProviderAccount.CheckResult;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
 import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;

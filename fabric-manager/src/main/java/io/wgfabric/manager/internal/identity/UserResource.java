@@ -10,11 +10,14 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
+import io.wgfabric.api.identity.UserApi.UserDetails;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.security.UserInfo;
-import io.wgfabric.core.UserDirectory;
-import io.wgfabric.core.internal.identity.DefaultUserDirectory;
-import io.wgfabric.manager.internal.rest.messages.UserMessages;
+import io.wgfabric.client.internal.identity.IdentityMessages.LinkUserRequest;
+import io.wgfabric.client.internal.identity.IdentityMessages.RenameUserRequest;
+import io.wgfabric.client.internal.identity.IdentityMessages.SetGroupsRequest;
+import io.wgfabric.client.internal.identity.IdentityMessages.SuspendUserRequest;
+import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -52,7 +55,7 @@ public final class UserResource {
                         .describedAs("Returns all that a user owns or has created, and what a removal would do to it.")
                         .parameter(USER)
                         .query(KEEP, boolean.class, KEEP_DESCRIPTION)
-                        .returns(UserMessages.UserDetails.class),
+                        .returns(UserDetails.class),
                 route(DELETE, "/v1/users/{user}", this::remove, ADMIN)
                         .named(ApiTag.USERS, "removeUser")
                         .describedAs("Ends all access that a user owns or has created, and blocks further sign-ins.")
@@ -68,7 +71,7 @@ public final class UserResource {
                         .named(ApiTag.USERS, "suspendUser")
                         .describedAs("Ends all access of a user until the user is resumed. Deletes nothing.")
                         .parameter(USER)
-                        .accepts(UserMessages.SuspendUserRequest.class)
+                        .accepts(SuspendUserRequest.class)
                         .returns(UserInfo.class),
                 route(POST, "/v1/users/{user}/resume", this::resume, ADMIN)
                         .named(ApiTag.USERS, "resumeUser")
@@ -80,19 +83,19 @@ public final class UserResource {
                         .describedAs(
                                 "Moves a user to another account at an identity provider, which changes the user's ID.")
                         .parameter(USER)
-                        .accepts(UserMessages.LinkUserRequest.class)
+                        .accepts(LinkUserRequest.class)
                         .returns(UserInfo.class),
                 route(PUT, "/v1/users/{user}/name", this::rename, ADMIN)
                         .named(ApiTag.USERS, "renameUser")
                         .describedAs("Changes and approves the name by which the access policy selects a user.")
                         .parameter(USER)
-                        .accepts(UserMessages.RenameUserRequest.class)
+                        .accepts(RenameUserRequest.class)
                         .returns(UserInfo.class),
                 route(PUT, "/v1/users/{user}/groups", this::setGroups, OPERATOR, MANAGER)
                         .named(ApiTag.USERS, "setUserGroups")
                         .describedAs("Replaces the groups of a user who does not come from the identity provider.")
                         .parameter(USER)
-                        .accepts(UserMessages.SetGroupsRequest.class)
+                        .accepts(SetGroupsRequest.class)
                         .returns(UserInfo.class));
     }
 
@@ -100,16 +103,16 @@ public final class UserResource {
         support.respondToRead(
                 exchange,
                 read -> exchange.page(
-                        read, read.view().users().stream(), User::id, DefaultUserDirectory.describer(read.view())));
+                        read, read.view().users().stream(), User::id, UserDirectory.describer(read.view())));
     }
 
     private void show(RestExchange exchange) {
         boolean keep = exchange.booleanParam(KEEP);
         support.respondToRead(exchange, read -> {
-            User user = DefaultUserDirectory.find(read.view(), exchange.pathParam("user"));
-            return new UserMessages.UserDetails(
-                    DefaultUserDirectory.describer(read.view()).apply(user),
-                    DefaultUserDirectory.inventoryOf(read.view(), user.id(), keep, clock.instant()));
+            User user = UserDirectory.find(read.view(), exchange.pathParam("user"));
+            return new UserDetails(
+                    UserDirectory.describer(read.view()).apply(user),
+                    UserDirectory.inventoryOf(read.view(), user.id(), keep, clock.instant()));
         });
     }
 
@@ -129,8 +132,7 @@ public final class UserResource {
     }
 
     private void suspend(RestExchange exchange) {
-        String reason =
-                exchange.parseBody(UserMessages.SuspendUserRequest.class).reason();
+        String reason = exchange.parseBody(SuspendUserRequest.class).reason();
         support.respondAsync(
                 exchange, users.suspend(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), reason));
     }
@@ -141,7 +143,7 @@ public final class UserResource {
     }
 
     private void link(RestExchange exchange) {
-        var account = exchange.parseBody(UserMessages.LinkUserRequest.class);
+        var account = exchange.parseBody(LinkUserRequest.class);
         support.respondAsync(
                 exchange,
                 users.link(
@@ -153,14 +155,13 @@ public final class UserResource {
     }
 
     private void rename(RestExchange exchange) {
-        String name = exchange.parseBody(UserMessages.RenameUserRequest.class).name();
+        String name = exchange.parseBody(RenameUserRequest.class).name();
         support.respondAsync(
                 exchange, users.rename(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), name));
     }
 
     private void setGroups(RestExchange exchange) {
-        Set<String> groups =
-                exchange.parseBody(UserMessages.SetGroupsRequest.class).groups();
+        Set<String> groups = exchange.parseBody(SetGroupsRequest.class).groups();
         support.respondAsync(
                 exchange, users.setGroups(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), groups));
     }

@@ -2,21 +2,20 @@ package io.wgfabric.manager.internal.identity;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
@@ -101,7 +100,7 @@ final class UserSessions {
         User user = fabric.view().user(claimed.id()).orElseThrow();
         Message problem = scope == Scope.ROLE ? user.accountProblem(provider) : user.accessProblem(provider);
         if (problem != null) {
-            throw new ProblemDetailsException(403, Reason.NOT_ALLOWED, problem.toString());
+            throw new ProblemDetailsException(403, ProblemType.NOT_ALLOWED, problem.toString());
         }
         return new Session(user.id(), scope, revision, fabric.time().plus(scope.lifetime));
     }
@@ -164,7 +163,7 @@ final class UserSessions {
         }
         throw new ProblemDetailsException(
                 424,
-                ApiProblemType.PROVIDER_FAILED,
+                ProblemType.PROVIDER_FAILED,
                 "the identity provider has not confirmed " + user.name() + " since "
                         + confirmed.truncatedTo(ChronoUnit.SECONDS)
                         + ", or the managers have no quorum; operator credential files still work");

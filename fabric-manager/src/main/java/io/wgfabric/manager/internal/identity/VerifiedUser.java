@@ -1,9 +1,9 @@
 package io.wgfabric.manager.internal.identity;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.manager.internal.oidc.ProviderClaims;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import java.util.Comparator;

@@ -8,26 +8,23 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.identity.SignInApi.SessionInfo;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.identity.SignInMessages.IdentityProviderInfo;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInOptions;
+import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.internal.rest.AuthFilter;
 import io.wgfabric.manager.internal.rest.CsrfGuard;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.WebUiAssets;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderInfo;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInLink;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInOptions;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -68,42 +65,41 @@ public final class WebUiSessionResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/sign-in", this::signInOptions, ANYONE)
+        return List.of(
+                route(GET, "/v1/sign-in", this::signInOptions, ANYONE)
                         .named(ApiTag.SESSIONS, "getSignInOptions")
                         .describedAs("Returns the caller's sign-in status and the single sign-on settings.")
                         .query("begin", String.class, "Use begin=browser to start single sign-on in a web browser.")
-                        .returns(ApiResponses.SignInOptions.class)
+                        .returns(SignInOptions.class)
                         .failsWith(424),
-route(POST, "/v1/sign-in", this::redeem, ANYONE)
+                route(POST, "/v1/sign-in", this::redeem, ANYONE)
                         .named(ApiTag.SESSIONS, "signIn")
                         .describedAs(
                                 "Signs in to the web UI with the code from a sign-in link or the identity provider.")
-                        .accepts(ApiRequests.SignInRequest.class)
-                        .returns(201, ApiResponses.SessionInfo.class)
+                        .accepts(SignInRequest.class)
+                        .returns(201, SessionInfo.class)
                         .withoutIdempotencyKey()
                         .failsWith(401, 424),
-route(POST, "/v1/sign-in/links", this::createLink, VIEWER)
+                route(POST, "/v1/sign-in/links", this::createLink, VIEWER)
                         .named(ApiTag.SESSIONS, "createSignInLink")
                         .describedAs("Creates a single-use link that signs the caller in to this manager's web UI.")
-                        .returns(201, ApiResponses.SignInLink.class)
+                        .returns(201, SignInLink.class)
                         .withoutIdempotencyKey(),
-route(POST, "/v1/session", this::open, VIEWER)
+                route(POST, "/v1/session", this::open, VIEWER)
                         .named(ApiTag.SESSIONS, "createSession")
                         .describedAs("Signs the caller in to the web UI by setting a session cookie.")
-                        .returns(201, ApiResponses.SessionInfo.class)
+                        .returns(201, SessionInfo.class)
                         // Each request opens a new session.
                         .withoutIdempotencyKey(),
-route(GET, "/v1/session", this::show, VIEWER)
+                route(GET, "/v1/session", this::show, VIEWER)
                         .named(ApiTag.SESSIONS, "getSession")
                         .describedAs("Returns the current session.")
-                        .returns(ApiResponses.SessionInfo.class),
-route(DELETE, "/v1/session", this::close, VIEWER)
+                        .returns(SessionInfo.class),
+                route(DELETE, "/v1/session", this::close, VIEWER)
                         .named(ApiTag.SESSIONS, "signOut")
                         .describedAs("Signs out of the current session.")
                         .withoutIdempotencyKey());
-}
-
+    }
 
     private static final String COOKIE_ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
 
@@ -140,10 +136,7 @@ route(DELETE, "/v1/session", this::close, VIEWER)
             auth.rateLimitAudited(user);
             // The audit entry is not awaited, because operators need the web UI most when there is no quorum.
             var unused = context.fabric()
-                    .submit(
-                            user.actor(),
-                            new RequestId("session:" + UUID.randomUUID()),
-                            new OpenSession());
+                    .submit(user.actor(), new RequestId("session:" + UUID.randomUUID()), new OpenSession());
         }
         String secret = sessions.open(owner);
         exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
@@ -163,7 +156,7 @@ route(DELETE, "/v1/session", this::close, VIEWER)
         }
         throw new ProblemDetailsException(
                 403,
-                Reason.NOT_ALLOWED,
+                ProblemType.NOT_ALLOWED,
                 "cannot start a web UI session: send an operator credential (see 'fabric operator')"
                         + " in the Authorization header");
     }
@@ -284,6 +277,6 @@ route(DELETE, "/v1/session", this::close, VIEWER)
     }
 
     private static ProblemDetailsException unauthenticated(String detail) {
-        return new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, detail);
+        return new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, detail);
     }
 }

@@ -1,10 +1,9 @@
 package io.wgfabric.manager.internal.identity;
 
 import com.nimbusds.jose.jwk.JWKSet;
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
-import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
@@ -84,7 +83,7 @@ public final class WorkloadAuthenticator {
                     if (verified.isEmpty() && failure != null) {
                         throw new ProblemDetailsException(
                                 424,
-                                ApiProblemType.PROVIDER_FAILED,
+                                ProblemType.PROVIDER_FAILED,
                                 ProblemDetails.unwrap(failure).getMessage()
                                         + "; if managers cannot reach the issuer, set the join rule's jwksFile");
                     }
@@ -138,7 +137,7 @@ public final class WorkloadAuthenticator {
     }
 
     private ProblemDetailsException refuse(String cause, String message, String source) {
-        rejections.record("workload join: " + cause, Reason.NOT_ALLOWED, source);
-        return new ProblemDetailsException(403, Reason.NOT_ALLOWED, message);
+        rejections.record("workload join: " + cause, ProblemType.NOT_ALLOWED, source);
+        return new ProblemDetailsException(403, ProblemType.NOT_ALLOWED, message);
     }
 }

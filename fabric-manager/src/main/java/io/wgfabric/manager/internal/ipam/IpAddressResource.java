@@ -11,22 +11,21 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
+import io.wgfabric.api.internal.state.AddressStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.ipam.AddressAllocationInfo;
+import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressStatus;
-import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.Ipam;
-import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.client.internal.ipam.IpamMessages.AddPoolRequest;
+import io.wgfabric.client.internal.ipam.IpamMessages.ReserveAddressRequest;
+import io.wgfabric.core.internal.ipam.IpamService;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.ReserveAddressRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.Page;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
@@ -41,7 +40,7 @@ public final class IpAddressResource {
     private static final int MAX_LIMIT = 1_000;
 
     private final RestApiDependencies context;
-    private final Ipam ipam;
+    private final IpamService ipam;
     private final AsyncRestResponder support;
 
     public IpAddressResource(RestApiDependencies context, AsyncRestResponder support) {
@@ -51,38 +50,37 @@ public final class IpAddressResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/ipam/pools", this::listPools, VIEWER, MANAGER)
+        return List.of(
+                route(GET, "/v1/ipam/pools", this::listPools, VIEWER, MANAGER)
                         .named(ApiTag.IPAM, "listPools")
                         .describedAs("Lists the address pools with their usage.")
                         .returnsPage(PoolUsage.class),
-route(POST, "/v1/ipam/pools", this::addPool, ADMIN)
+                route(POST, "/v1/ipam/pools", this::addPool, ADMIN)
                         .named(ApiTag.IPAM, "addPool")
                         .describedAs("Adds a pool from which nodes get their overlay addresses.")
-                        .accepts(ApiRequests.AddPoolRequest.class)
+                        .accepts(AddPoolRequest.class)
                         .returns(201, PoolUsage.class),
-route(DELETE, "/v1/ipam/pools/{network}/{length}", this::removePool, ADMIN, MANAGER)
+                route(DELETE, "/v1/ipam/pools/{network}/{length}", this::removePool, ADMIN, MANAGER)
                         .named(ApiTag.IPAM, "removePool")
                         .describedAs("Removes a pool in which no address is leased or reserved.")
                         .parameter(path("network", Address.class, "Network address of the pool."))
                         .parameter(path("length", int.class, "Prefix length of the pool.")),
-route(GET, "/v1/ipam/addresses", this::listAddresses, VIEWER, MANAGER)
+                route(GET, "/v1/ipam/addresses", this::listAddresses, VIEWER, MANAGER)
                         .named(ApiTag.IPAM, "listAddresses")
                         .describedAs("Lists the addresses that are leased, reserved or in cooldown (recently"
                                 + " released and not yet reusable), in ascending order.")
                         .returnsPage(AddressAllocationInfo.class),
-route(POST, "/v1/ipam/reservations", this::reserve, OPERATOR, MANAGER)
+                route(POST, "/v1/ipam/reservations", this::reserve, OPERATOR, MANAGER)
                         .named(ApiTag.IPAM, "reserveAddress")
                         .describedAs("Reserves an address for a node name.")
-                        .accepts(ApiRequests.ReserveAddressRequest.class)
+                        .accepts(ReserveAddressRequest.class)
                         .returns(201, AddressAllocationInfo.class),
-route(DELETE, "/v1/ipam/addresses/{address}", this::release, OPERATOR, MANAGER)
+                route(DELETE, "/v1/ipam/addresses/{address}", this::release, OPERATOR, MANAGER)
                         .named(ApiTag.IPAM, "releaseAddress")
                         .describedAs("Frees an IP address that is reserved or still waiting to be reused.")
                         .parameter(path("address", Address.class, "Overlay address to release."))
                         .returns(AddressAllocationInfo.class));
-}
-
+    }
 
     private void listPools(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
@@ -161,7 +159,7 @@ route(DELETE, "/v1/ipam/addresses/{address}", this::release, OPERATOR, MANAGER)
     private static AddressAllocationInfo row(AddressStatus usage, FabricStateView view) {
         return new AddressAllocationInfo(
                 usage.address(),
-                usage.state().text(),
+                usage.state(),
                 usage.node(),
                 Optional.ofNullable(usage.node())
                         .flatMap(view::node)

@@ -13,13 +13,12 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.keys.SigningKeyInfo;
+import io.wgfabric.api.keys.SigningKeyInfo.State;
+import io.wgfabric.client.internal.keys.KeyMessages.CaBundle;
+import io.wgfabric.client.internal.keys.KeyMessages.RetireKeyRequest;
 import io.wgfabric.core.internal.crypto.PemFiles;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.RetireKeyRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.CaBundle;
-import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo.State;
-import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -36,7 +35,6 @@ import java.util.stream.Stream;
 public final class SigningKeyResource {
     private static final ApiParameter KEY_TYPE = path("key", SigningKeyType.class, "Type of the signing key.");
 
-
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
@@ -46,28 +44,27 @@ public final class SigningKeyResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/ca", this::caBundle, VIEWER, MANAGER)
+        return List.of(
+                route(GET, "/v1/ca", this::caBundle, VIEWER, MANAGER)
                         .named(ApiTag.KEYS, "getCaBundle")
                         .describedAs("Returns the cluster's CA certificates.")
                         .returns(CaBundle.class),
-route(GET, "/v1/signing-keys", this::list, VIEWER, MANAGER)
+                route(GET, "/v1/signing-keys", this::list, VIEWER, MANAGER)
                         .named(ApiTag.KEYS, "listSigningKeys")
                         .describedAs("Lists the keys that sign join tokens, netmaps and certificates.")
                         .returnsPage(SigningKeyInfo.class),
-route(POST, "/v1/signing-keys/{key}/rotate", this::rotate, ADMIN)
+                route(POST, "/v1/signing-keys/{key}/rotate", this::rotate, ADMIN)
                         .named(ApiTag.KEYS, "rotateSigningKey")
                         .describedAs("Starts a signing key rotation, which then completes automatically.")
                         .parameter(KEY_TYPE)
                         .returns(SigningKeyInfo.class),
-route(POST, "/v1/signing-keys/{key}/retire", this::retire, ADMIN)
+                route(POST, "/v1/signing-keys/{key}/retire", this::retire, ADMIN)
                         .named(ApiTag.KEYS, "retireSigningKey")
                         .describedAs("Retires the old signing key immediately, invalidating everything it signed.")
                         .parameter(KEY_TYPE)
-                        .accepts(ApiRequests.RetireKeyRequest.class)
+                        .accepts(RetireKeyRequest.class)
                         .returns(SigningKeyInfo.class));
-}
-
+    }
 
     private void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {

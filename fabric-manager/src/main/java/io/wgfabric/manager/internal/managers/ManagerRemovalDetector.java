@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.managers;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
@@ -15,8 +15,8 @@ import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,8 +50,8 @@ public final class ManagerRemovalDetector {
      * Creates a detector for this manager's removal from the cluster. It ignores removal reports that are older than
      * the local cluster state.
      */
-    public static ManagerRemovalDetector of(DataDirectory directory, ManagerCredentials credentials, FabricStateReplica fabric)
-            throws IOException {
+    public static ManagerRemovalDetector of(
+            DataDirectory directory, ManagerCredentials credentials, FabricStateReplica fabric) throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();
         ClusterTrustManager trust = new ClusterTrustManager(
                 credentials::trustBundle,
@@ -104,7 +104,7 @@ public final class ManagerRemovalDetector {
             try {
                 manager.call("GET", "/v1/status", null, String.class);
             } catch (ControlPlaneException e) {
-                if (e.is(ApiProblemType.NODE_REMOVED) && !e.asOf().isBefore(localVersion.get()) && isReady(manager)) {
+                if (e.is(ProblemType.NODE_REMOVED) && !e.asOf().isBefore(localVersion.get()) && isReady(manager)) {
                     return e.asOf();
                 }
             }

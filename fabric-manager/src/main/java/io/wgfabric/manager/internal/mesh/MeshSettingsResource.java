@@ -6,28 +6,22 @@ import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
-import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PresharedKeyState;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshApi.MeshStatus;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.client.internal.mesh.MeshMessages.SetPresharedKeysRequest;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.MeshSettingsRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -43,40 +37,36 @@ public final class MeshSettingsResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/mesh", this::show, VIEWER, MANAGER)
+        return List.of(
+                route(GET, "/v1/mesh", this::show, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "getMeshSettings")
-                        .describedAs(
-                                "Returns the topology, hubs, key rotation interval, relay rate, MTU, flow log and PSK settings.")
-                        .returns(ApiResponses.MeshResponse.class),
-route(PUT, "/v1/mesh", this::update, ADMIN)
+                        .describedAs("Returns the mesh settings, the hubs and the state of the PSKs.")
+                        .returns(MeshStatus.class),
+                route(PUT, "/v1/mesh", this::update, ADMIN)
                         .named(ApiTag.MESH, "setMeshSettings")
-                        .describedAs(
-                                "Replaces the topology, key rotation interval, relay rate, MTU and flow log setting.")
-                        .accepts(ApiRequests.MeshSettingsRequest.class)
+                        .describedAs("Replaces the mesh settings. An omitted setting gets its default.")
+                        .accepts(MeshSettings.class)
                         .conditional()
-                        .returns(ApiResponses.MeshResponse.class),
-route(PUT, "/v1/mesh/preshared-keys", this::setPresharedKeys, ADMIN)
+                        .returns(MeshStatus.class),
+                route(PUT, "/v1/mesh/preshared-keys", this::setPresharedKeys, ADMIN)
                         .named(ApiTag.MESH, "setPresharedKeys")
                         .describedAs("Enables or disables a separate WireGuard preshared key (PSK) for"
                                 + " each pair of nodes. This rotates the keys of every node.")
-                        .accepts(ApiRequests.SetPresharedKeysRequest.class)
-                        .returns(ApiResponses.MeshResponse.class));
-}
-
+                        .accepts(SetPresharedKeysRequest.class)
+                        .returns(MeshStatus.class));
+    }
 
     private void show(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            MeshResponse mesh = toResponse(read.view());
+            MeshStatus mesh = toResponse(read.view());
             exchange.setEntityTag(mesh.etag());
             return mesh;
         });
     }
 
     private void update(RestExchange exchange) {
-        MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
-        support.respondToCommand(
-                exchange, new SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
+        MeshSettings settings = exchange.parseBody(MeshSettings.class);
+        support.respondToCommand(exchange, new SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
     }
 
     private void setPresharedKeys(RestExchange exchange) {
@@ -86,24 +76,13 @@ route(PUT, "/v1/mesh/preshared-keys", this::setPresharedKeys, ADMIN)
                 exchange, change, 200, keys -> toResponse(context.fabric().view()));
     }
 
-    private static MeshSettings parseSettings(MeshSettingsRequest body) {
-        Long seconds = body.rotateEverySeconds();
-        Duration rotateEvery = seconds == null ? null : Duration.ofSeconds(seconds);
-        return validated(() -> new MeshSettings(
-                Topology.parse(body.topology()), rotateEvery, body.relayMbps(), body.mtu(), body.flowLogs()));
-    }
-
-    private MeshResponse toResponse(FabricStateView view) {
+    private MeshStatus toResponse(FabricStateView view) {
         NodePresenceTracker presence = context.presence();
         MeshSettings settings = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
         PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
-        Duration rotationInterval = settings.rotateEvery();
-        return new MeshResponse(
-                settings.topology().text(),
-                rotationInterval == null ? null : rotationInterval.toSeconds(),
-                settings.relayMbpsOrDefault(),
-                settings.mtuOrDefault(),
-                settings.hasFlowLogs(),
+
+        return new MeshStatus(
+                settings,
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
                         .map(Node::name)

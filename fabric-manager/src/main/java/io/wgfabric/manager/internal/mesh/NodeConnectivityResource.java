@@ -13,13 +13,12 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.manager.client.model.ProbeResponse;
-import io.wgfabric.manager.client.model.TunnelInfo;
+import io.wgfabric.api.mesh.MeshApi.ProbeOutcome;
+import io.wgfabric.api.mesh.TunnelInfo;
+import io.wgfabric.client.internal.mesh.MeshMessages.NodeTunnelReports;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.nodes.NodeResource;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeTunnelReports;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
@@ -28,9 +27,9 @@ import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import io.wgfabric.protocol.internal.wire.ProbeMessages;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeRequest;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResult;
-import io.wgfabric.protocol.internal.wire.ProbeMessages;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -54,7 +53,8 @@ public final class NodeConnectivityResource {
     private final RateLimiter resultLimiter =
             new RateLimiter(System::nanoTime, ProbeDispatcher.MAX_PENDING, RESULTS_PER_SECOND);
 
-    public NodeConnectivityResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender streams) {
+    public NodeConnectivityResource(
+            RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender streams) {
         this.context = context;
         this.support = support;
         probes = new ProbeDispatcher(
@@ -63,32 +63,31 @@ public final class NodeConnectivityResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/nodes/{id}/tunnels", this::listForNode, VIEWER, MANAGER, ITSELF)
+        return List.of(
+                route(GET, "/v1/nodes/{id}/tunnels", this::listForNode, VIEWER, MANAGER, ITSELF)
                         .named(ApiTag.MESH, "listNodeTunnels")
                         .describedAs(
                                 "Lists a node's tunnels that are not idle, as reported by that node, ordered by peer ID.")
                         .parameter(NODE_ID)
                         .returnsPage(TunnelInfo.class),
-route(POST, "/v1/nodes/{id}/probe", this::probe, VIEWER, MANAGER)
+                route(POST, "/v1/nodes/{id}/probe", this::probe, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "probeTunnel")
                         .describedAs("Makes a node ping a peer through their tunnel. Takes up to 10 seconds.")
                         .parameter(NODE_ID)
                         .accepts(ProbeMessages.ProbeRequest.class)
-                        .returns(ProbeResponse.class)
+                        .returns(ProbeOutcome.class)
                         .withoutIdempotencyKey(),
-route(POST, "/v1/probe-results", this::recordProbeResult, NODE)
+                route(POST, "/v1/probe-results", this::recordProbeResult, NODE)
                         .named(ApiTag.AGENT, "reportProbeResult")
                         .describedAs("Reports the result of a probe that the node received on its watch stream.")
                         .accepts(ProbeMessages.ProbeResult.class)
                         .withoutIdempotencyKey(),
-route(GET, "/v1/mesh/tunnels", this::listForMesh, VIEWER, MANAGER)
+                route(GET, "/v1/mesh/tunnels", this::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
                         .describedAs("Lists each node's tunnels that are not idle, in compact form, ordered by node ID."
                                 + " Devices are omitted.")
-                        .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES));
-}
-
+                        .returnsPage(NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES));
+    }
 
     private void listForNode(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");
@@ -132,24 +131,24 @@ route(GET, "/v1/mesh/tunnels", this::listForMesh, VIEWER, MANAGER)
                 || context.presence().isOffline(node.id())
                 || context.presence().last(node.id()).isEmpty()
                 || !context.presence().hasTunnel(node.id())) {
-            exchange.sendJson(200, ProbeResponse.NOT_RUN);
+            exchange.sendJson(200, ProbeOutcome.NOT_RUN);
             return;
         }
         if (!node.id().equals(peer.id()) && !context.netmaps().areConnected(view, node.id(), peer.id())) {
             // The two have no tunnel, and the instruction would reveal the address of a hidden node.
-            exchange.sendJson(200, new ProbeResponse(false, null));
+            exchange.sendJson(200, new ProbeOutcome(false, null));
             return;
         }
         support.respondAsync(
                 exchange,
                 probes.probe(node.id(), peer.id(), peer.addresses().get(0)),
                 200,
-                result -> result.map(value -> toResponse(view, peer, value)).orElse(ProbeResponse.NOT_RUN));
+                result -> result.map(value -> toResponse(view, peer, value)).orElse(ProbeOutcome.NOT_RUN));
     }
 
-    private static ProbeResponse toResponse(FabricStateView view, Node peer, ProbeResult result) {
+    private static ProbeOutcome toResponse(FabricStateView view, Node peer, ProbeResult result) {
         TunnelStatus tunnel = result.tunnel();
-        return new ProbeResponse(
+        return new ProbeOutcome(
                 result.reachable(), tunnel != null && tunnel.peer().equals(peer.id()) ? row(view, tunnel) : null);
     }
 
@@ -185,15 +184,6 @@ route(GET, "/v1/mesh/tunnels", this::listForMesh, VIEWER, MANAGER)
     }
 
     private static TunnelInfo row(FabricStateView view, TunnelStatus report) {
-        NodeId via = report.via();
-        TunnelStatus.Transport transport = report.transport();
-        return new TunnelInfo(
-                report.peer(),
-                view.node(report.peer()).orElseThrow().name(),
-                report.path().text(),
-                via == null ? null : view.node(via).map(Node::name).orElse(null),
-                report.handshakeSeconds(),
-                transport == null ? null : transport.text(),
-                report.mtu() == 0 ? null : report.mtu());
+        return report.toInfo(id -> view.node(id).map(Node::name)).orElseThrow();
     }
 }

@@ -18,12 +18,13 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.util.NamedThreadFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.wgfabric.api.cluster.ClusterApi.MetricsHistoryInfo;
+import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.core.internal.command.StateReplica;
-import io.wgfabric.core.internal.identity.DefaultUserDirectory;
+import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.manager.internal.cluster.StatusResource;
 import io.wgfabric.manager.internal.identity.SignInExpiry;
@@ -262,18 +263,17 @@ public final class ManagerMetrics implements AutoCloseable {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/metrics/history", this::serveHistory, VIEWER, MANAGER)
+        return List.of(
+                route(GET, "/v1/metrics/history", this::serveHistory, VIEWER, MANAGER)
                         .named(ApiTag.MONITORING, "getMetricsHistory")
                         .describedAs("Returns this manager's recent activity. The history is lost when it restarts.")
                         .query("minutes", int.class, "Period, up to 1440; rounded up to a multiple of 15. Default: 60.")
-                        .returns(MetricsHistory.MetricsHistoryResponse.class),
-route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
+                        .returns(MetricsHistoryInfo.class),
+                route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
                         .named(ApiTag.MONITORING, "getMetrics")
                         .describedAs("Returns this manager's Prometheus metrics.")
                         .produces("text/plain"));
-}
-
+    }
 
     private void gauge(String name, String description, ToDoubleFunction<RestApiDependencies> value) {
         Gauge.builder(name, context, value).description(description).register(registry);
@@ -286,7 +286,7 @@ route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
     private static long countUnconfirmedUsers(FabricStateView view) {
         IdentityProvider provider = view.cluster().map(Cluster::provider).orElse(null);
         return view.users().stream()
-                .filter(user -> DefaultUserDirectory.status(user, provider) == UserInfo.Status.UNCONFIRMED)
+                .filter(user -> UserDirectory.status(user, provider) == UserInfo.Status.UNCONFIRMED)
                 .count();
     }
 
@@ -371,7 +371,7 @@ route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
                 context.clock().instant(),
                 nodes.getOrDefault("online", 0),
                 nodes.getOrDefault("offline", 0),
-                ManagerActivity.totals(registry));
+                MetricsHistory.totals(registry));
     }
 
     private void serveHistory(RestExchange exchange) {
@@ -399,7 +399,6 @@ route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
     }
 
     private void serveMetrics(RestExchange exchange) {
-        exchange.sendBytes(
-                "text/plain; version=0.0.4; charset=utf-8", scrape().getBytes(StandardCharsets.UTF_8));
+        exchange.sendBytes("text/plain; version=0.0.4; charset=utf-8", scrape().getBytes(StandardCharsets.UTF_8));
     }
 }

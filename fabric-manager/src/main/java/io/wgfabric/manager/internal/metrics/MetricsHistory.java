@@ -1,11 +1,18 @@
 package io.wgfabric.manager.internal.metrics;
 
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.wgfabric.api.cluster.ClusterApi.ManagerActivity;
+import io.wgfabric.api.cluster.ClusterApi.MetricsHistoryInfo;
+import io.wgfabric.api.cluster.ClusterApi.MetricsInterval;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /** Keeps the last day of a few metrics in memory, for the charts of the web UI. Uses about 1 MB. Thread-safe. */
 public final class MetricsHistory {
@@ -17,44 +24,12 @@ public final class MetricsHistory {
 
     private static final int INTERVALS = 60;
 
-    /**
-     * A manager's recent metrics, divided into 60 intervals of equal length.
-     *
-     * @param since the time of the oldest sample that the manager has
-     * @param start the start of the first interval
-     * @param end the end of the last interval, which is still in progress
-     * @param stepSeconds the length of each interval
-     * @param intervals the intervals for which the manager has samples, oldest first
-     */
-    public record MetricsHistoryResponse(
-            Instant since, Instant start, Instant end, long stepSeconds, List<MetricsInterval> intervals) {}
-
-    /**
-     * The metrics of one interval.
-     *
-     * @param start the start of the interval
-     * @param online the number of nodes that were online when the most nodes were offline
-     * @param offline the highest number of offline nodes, without devices
-     * @param activity what the manager counted during the interval
-     */
-    public record MetricsInterval(Instant start, int online, int offline, ManagerActivity activity) {
-        private MetricsInterval merge(MetricsInterval later) {
-            MetricsInterval worst = offline > later.offline ? this : later;
-            return new MetricsInterval(start, worst.online, worst.offline, activity.plus(later.activity));
-        }
-
-        private void addTo(Map<Instant, MetricsInterval> intervals, Duration step) {
-            Instant aligned = floor(start, step);
-            intervals.merge(aligned, new MetricsInterval(aligned, online, offline, activity), MetricsInterval::merge);
-        }
-    }
-
     private final NavigableMap<Instant, MetricsInterval> samples = new TreeMap<>();
     private ManagerActivity previousTotals = ManagerActivity.NONE;
 
     /** Records the current node counts and the totals since the manager started, which must not decrease. */
     public synchronized void record(Instant now, int online, int offline, ManagerActivity totals) {
-        new MetricsInterval(now, online, offline, totals.minus(previousTotals)).addTo(samples, RESOLUTION);
+        add(new MetricsInterval(now, online, offline, totals.minus(previousTotals)), samples, RESOLUTION);
         previousTotals = totals;
         samples.headMap(now.minus(RETENTION)).clear();
         // The clock may have been set back.
@@ -67,17 +42,62 @@ public final class MetricsHistory {
      * @param period a positive duration, which is rounded up to a multiple of 15 minutes
      * @throws java.util.NoSuchElementException if no sample has been recorded
      */
-    public synchronized MetricsHistoryResponse latest(Duration period) {
+    public synchronized MetricsHistoryInfo latest(Duration period) {
         Duration step = RESOLUTION.multipliedBy(period.minusNanos(1).dividedBy(RESOLUTION.multipliedBy(INTERVALS)) + 1);
         Instant end = floor(samples.lastKey(), step).plus(step);
         Instant start = end.minus(step.multipliedBy(INTERVALS));
         Map<Instant, MetricsInterval> intervals = new TreeMap<>();
-        samples.tailMap(start).values().forEach(sample -> sample.addTo(intervals, step));
-        return new MetricsHistoryResponse(
+        samples.tailMap(start).values().forEach(sample -> add(sample, intervals, step));
+        return new MetricsHistoryInfo(
                 samples.firstKey(), start, end, step.toSeconds(), List.copyOf(intervals.values()));
     }
 
     private static Instant floor(Instant time, Duration step) {
         return Instant.ofEpochSecond(Math.floorDiv(time.getEpochSecond(), step.toSeconds()) * step.toSeconds());
+    }
+
+    /**
+     * Returns the totals since a manager started.
+     *
+     * @throws io.micrometer.core.instrument.search.MeterNotFoundException if the registry is not a manager's
+     */
+    public static ManagerActivity totals(MeterRegistry registry) {
+        Timer rotations =
+                registry.get("fabric.key.rotation").tag("outcome", "completed").timer();
+        Timer commits = registry.get("fabric.raft.commit.latency").timer();
+        return new ManagerActivity(
+                sum(registry, "fabric.node.joins"),
+                sum(registry, "fabric.node.departures"),
+                rotations.count(),
+                (long) rotations.totalTime(TimeUnit.MICROSECONDS),
+                commits.count(),
+                (long) commits.totalTime(TimeUnit.MICROSECONDS),
+                (long) registry.get("fabric.relay.forwarded.bytes")
+                        .functionCounter()
+                        .count(),
+                sum(registry, "fabric.http.rejections"));
+    }
+
+    private static long sum(MeterRegistry registry, String name) {
+        return (long) registry.get(name).counters().stream()
+                .mapToDouble(Counter::count)
+                .sum();
+    }
+
+    private static void add(MetricsInterval sample, Map<Instant, MetricsInterval> intervals, Duration step) {
+        Instant aligned = floor(sample.start(), step);
+        intervals.merge(
+                aligned,
+                new MetricsInterval(aligned, sample.online(), sample.offline(), sample.activity()),
+                MetricsHistory::merge);
+    }
+
+    private static MetricsInterval merge(MetricsInterval earlier, MetricsInterval later) {
+        MetricsInterval worst = earlier.offline() > later.offline() ? earlier : later;
+        return new MetricsInterval(
+                earlier.start(),
+                worst.online(),
+                worst.offline(),
+                earlier.activity().plus(later.activity()));
     }
 }

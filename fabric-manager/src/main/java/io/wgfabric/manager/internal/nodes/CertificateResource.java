@@ -29,17 +29,15 @@ public final class CertificateResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(POST, "/v1/nodes/{id}/certificate", this::renew, RENEWING)
-                        .named(ApiTag.AGENT, "renewCertificate")
-                        .describedAs("Renews a node's certificate. The node keeps its existing key pair.")
-                        .parameter(NODE_ID)
-                        .accepts(CertificateRequest.class)
-                        .returns(CertificateResponse.class)
-                        // A retry issues another certificate with its own serial number, and either one works.
-                        .withoutIdempotencyKey());
-}
-
+        return List.of(route(POST, "/v1/nodes/{id}/certificate", this::renew, RENEWING)
+                .named(ApiTag.AGENT, "renewCertificate")
+                .describedAs("Renews a node's certificate. The node keeps its existing key pair.")
+                .parameter(NODE_ID)
+                .accepts(CertificateRequest.class)
+                .returns(CertificateResponse.class)
+                // A retry issues another certificate with its own serial number, and either one works.
+                .withoutIdempotencyKey());
+    }
 
     private void renew(RestExchange exchange) {
         CertificateRequest request = exchange.parseBody(CertificateRequest.class);

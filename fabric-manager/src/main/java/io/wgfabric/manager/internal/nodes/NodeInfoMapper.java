@@ -1,22 +1,22 @@
 package io.wgfabric.manager.internal.nodes;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TagGrant;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.nodes.NodeInfo.DeviceState;
+import io.wgfabric.api.nodes.NodeInfo.HeartbeatInfo;
+import io.wgfabric.api.nodes.NodeInfo.JoinInfo;
+import io.wgfabric.api.nodes.NodeInfo.NodeStatus;
+import io.wgfabric.api.nodes.NodeInfo.RoutingInfo;
+import io.wgfabric.api.nodes.NodeInfo.Status;
+import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
 import io.wgfabric.core.internal.state.EntityTags;
-import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
-import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
-import io.wgfabric.manager.client.model.NodeInfo.JoinInfo;
-import io.wgfabric.manager.client.model.NodeInfo.NodeStatus;
-import io.wgfabric.manager.client.model.NodeInfo.RoutingInfo;
-import io.wgfabric.manager.client.model.NodeInfo.Status;
-import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
@@ -180,12 +180,8 @@ public final class NodeInfoMapper {
                         node.joined(),
                         node.isSelfNamed() ? true : null,
                         node.owner(),
-                        grants.isEmpty() ? null : grants),
-                new RoutingInfo(
-                        node.isHub(),
-                        advertised.isEmpty() ? null : advertised,
-                        approved.isEmpty() ? null : approved,
-                        standby.isEmpty() ? null : standby),
+                        grants),
+                new RoutingInfo(node.isHub(), advertised, approved, standby),
                 node.keysValidSince(),
                 device,
                 EntityTags.of(node),

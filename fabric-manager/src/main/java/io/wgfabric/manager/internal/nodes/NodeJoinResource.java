@@ -5,7 +5,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.manager.internal.metrics.ManagerMetrics;
 import io.wgfabric.manager.internal.rest.AuthFilter;
@@ -33,7 +33,8 @@ public final class NodeJoinResource {
     private final AuthFilter auth;
     private final ManagerMetrics metrics;
 
-    public NodeJoinResource(RestApiDependencies context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
+    public NodeJoinResource(
+            RestApiDependencies context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
         this.context = context;
         this.support = support;
         this.auth = auth;
@@ -41,17 +42,15 @@ public final class NodeJoinResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(POST, "/v1/join", this::join, ANYONE)
-                        .named(ApiTag.AGENT, "joinCluster")
-                        .describedAs("Joins a node with a join token and returns its certificate and netmap.")
-                        .accepts(JoinRequest.class)
-                        .returns(JoinResponse.class)
-                        // The request ID in the body makes this idempotent.
-                        .withoutIdempotencyKey()
-                        .failsWith(403, 404, 409));
-}
-
+        return List.of(route(POST, "/v1/join", this::join, ANYONE)
+                .named(ApiTag.AGENT, "joinCluster")
+                .describedAs("Joins a node with a join token and returns its certificate and netmap.")
+                .accepts(JoinRequest.class)
+                .returns(JoinResponse.class)
+                // The request ID in the body makes this idempotent.
+                .withoutIdempotencyKey()
+                .failsWith(403, 404, 409));
+    }
 
     private void join(RestExchange exchange) {
         if (context.fabric().workerBacklog() > MAX_WORKER_BACKLOG) {
@@ -94,7 +93,7 @@ route(POST, "/v1/join", this::join, ANYONE)
                     + " 'endpoints' and 'certificateRequest'");
         }
         FeatureLevels.findAgentIncompatibility(request.maxFeatureLevel()).ifPresent(reason -> {
-            throw new ProblemDetailsException(400, ApiProblemType.AGENT_TOO_OLD, reason);
+            throw new ProblemDetailsException(400, ProblemType.AGENT_TOO_OLD, reason);
         });
         return request;
     }

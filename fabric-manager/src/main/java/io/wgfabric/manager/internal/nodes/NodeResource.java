@@ -18,20 +18,27 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.node.NodeSummary;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.Membership;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.client.internal.nodes.NodeMessages.GrantTagRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.PlainJoinRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.QuarantineRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.RenameNodeRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.RenewDeviceRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.SetExpiryRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.SetOwnerRequest;
+import io.wgfabric.client.internal.nodes.NodeMessages.SetTagsRequest;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.devices.DeviceCommands.RenewDevice;
@@ -41,18 +48,11 @@ import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.nodes.NodeCommands.RenewNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.SetIpv6;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.nodes.NodeService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteFailoverPlanner;
-import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.identity.SignInExpiry;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.QuarantineRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.RenameNodeRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetHubRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetTagsRequest;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
-import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
@@ -70,7 +70,6 @@ import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
 import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
 import io.wgfabric.protocol.internal.wire.SetIpv6Request;
-import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -88,8 +87,7 @@ import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for cluster members, used by operators and by the nodes themselves. */
 public final class NodeResource {
-    private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
-
+    public static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
 
     /** The maximum burst of updates that a node may make to its own record. */
     public static final int UPDATE_BURST = 20;
@@ -97,7 +95,7 @@ public final class NodeResource {
     private static final double UPDATES_PER_SECOND = 1 / 30.0;
 
     private final RestApiDependencies context;
-    private final Membership nodes;
+    private final NodeService nodes;
     private final AsyncRestResponder support;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
@@ -108,42 +106,42 @@ public final class NodeResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/netmap", this::netmap, NODE)
+        return List.of(
+                route(GET, "/v1/netmap", this::netmap, NODE)
                         .named(ApiTag.AGENT, "getNetmap")
                         .describedAs("Returns the signed netmap as a compact JWS.")
                         .produces("application/jose"),
-route(POST, "/v1/heartbeat", this::heartbeat, NODE, PENDING)
+                route(POST, "/v1/heartbeat", this::heartbeat, NODE, PENDING)
                         .named(ApiTag.AGENT, "sendHeartbeat")
                         .describedAs("Records a heartbeat. Returns the node's renewed lease, and what it must monitor.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
-route(GET, "/v1/nodes", this::list, VIEWER, MANAGER)
+                route(GET, "/v1/nodes", this::list, VIEWER, MANAGER)
                         .named(ApiTag.NODES, "listNodes")
                         .describedAs("Lists nodes, ordered by ID.")
                         .query("all", boolean.class, "Include removed nodes.")
                         .returnsPage(NodeInfo.class),
-route(GET, "/v1/nodes/{id}", this::show, VIEWER, MANAGER, ITSELF, PENDING)
+                route(GET, "/v1/nodes/{id}", this::show, VIEWER, MANAGER, ITSELF, PENDING)
                         .named(ApiTag.NODES, "getNode")
                         .describedAs("Returns a node by ID or name.")
                         .parameter(NODE_ID)
                         .query("all", boolean.class, "Return the node even if it was removed.")
                         .returns(NodeInfo.class),
-route(DELETE, "/v1/nodes/{id}", this::remove, OPERATOR, MANAGER, LEAVING)
+                route(DELETE, "/v1/nodes/{id}", this::remove, OPERATOR, MANAGER, LEAVING)
                         .named(ApiTag.NODES, "removeNode")
                         .describedAs("Permanently removes a node and revokes its join token."
                                 + " A node that is not quarantined can also call this to leave the cluster.")
                         .parameter(NODE_ID)
                         .query("reason", String.class, "Reason for the removal, shown as the cause of the status.")
                         .query("keep-token", boolean.class, "Remove the node but keep its join token valid."),
-route(POST, "/v1/nodes/{id}/keys", this::publishKey, ITSELF)
+                route(POST, "/v1/nodes/{id}/keys", this::publishKey, ITSELF)
                         .named(ApiTag.AGENT, "publishNodeKey")
                         .describedAs("Publishes a node's new WireGuard public key during key rotation.")
                         .parameter(NODE_ID)
                         .accepts(PublishKeyRequest.class)
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/preshared-keys", this::presharedKeys, ITSELF)
+                route(POST, "/v1/nodes/{id}/preshared-keys", this::presharedKeys, ITSELF)
                         .named(ApiTag.AGENT, "fetchPresharedKeys")
                         .describedAs("Returns the WireGuard preshared keys (PSKs) for the calling node's"
                                 + " tunnels to the requested peers. Unknown peers are omitted.")
@@ -152,112 +150,95 @@ route(POST, "/v1/nodes/{id}/preshared-keys", this::presharedKeys, ITSELF)
                         .returns(PresharedKeyResponse.class)
                         // Read-only.
                         .withoutIdempotencyKey(),
-route(PUT, "/v1/nodes/{id}/endpoints", this::updateEndpoints, ITSELF)
+                route(PUT, "/v1/nodes/{id}/endpoints", this::updateEndpoints, ITSELF)
                         .named(ApiTag.AGENT, "updateEndpoints")
                         .describedAs("Updates the endpoints at which a node is reachable.")
                         .parameter(NODE_ID)
                         .accepts(UpdateEndpointsRequest.class)
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/rotate", this::rotate, OPERATOR, MANAGER, ITSELF)
+                route(POST, "/v1/nodes/{id}/rotate", this::rotate, OPERATOR, MANAGER, ITSELF)
                         .named(ApiTag.NODES, "rotateNodeKeys")
                         .describedAs("Starts a rotation of a node's WireGuard keys.")
                         .parameter(NODE_ID)
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/quarantine", this::quarantine, OPERATOR, MANAGER)
+                route(POST, "/v1/nodes/{id}/quarantine", this::quarantine, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "quarantineNode")
                         .describedAs("Quarantines a node, removing it from every other node's WireGuard configuration.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.QuarantineRequest.class)
+                        .accepts(QuarantineRequest.class)
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/release", this::release, OPERATOR, MANAGER)
+                route(POST, "/v1/nodes/{id}/release", this::release, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "releaseNode")
                         .describedAs("Releases a node from quarantine.")
                         .parameter(NODE_ID)
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/approve", this::approve, OPERATOR, MANAGER)
+                route(POST, "/v1/nodes/{id}/approve", this::approve, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "approveNode")
                         .describedAs("Approves a pending node, or the name that a node chose for itself.")
                         .parameter(NODE_ID)
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/renew", this::renew, OPERATOR, MANAGER)
+                route(POST, "/v1/nodes/{id}/renew", this::renew, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "renewNode")
                         .describedAs("Readmits a node whose certificate expired too long ago to renew automatically.")
                         .parameter(NODE_ID)
                         .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/name", this::rename, OPERATOR, MANAGER)
+                route(PUT, "/v1/nodes/{id}/name", this::rename, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "renameNode")
                         .describedAs("Renames a node, which also changes its DNS name.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.RenameNodeRequest.class)
+                        .accepts(RenameNodeRequest.class)
                         .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/owner", this::setOwner, ADMIN)
+                route(PUT, "/v1/nodes/{id}/owner", this::setOwner, ADMIN)
                         .named(ApiTag.NODES, "setNodeOwner")
                         .describedAs("Gives a peer or device another owner, and restarts its sign-in.")
                         .parameter(NODE_ID)
-                        .accepts(UserMessages.SetOwnerRequest.class)
+                        .accepts(SetOwnerRequest.class)
                         .returns(NodeInfo.class),
-route(DELETE, "/v1/nodes/{id}/owner", this::removeOwner, ADMIN)
+                route(DELETE, "/v1/nodes/{id}/owner", this::removeOwner, ADMIN)
                         .named(ApiTag.NODES, "removeNodeOwner")
                         .describedAs("Makes a node independent of its owner, so that it no longer expires.")
                         .parameter(NODE_ID)
                         .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/expiry", this::setExpiry, OPERATOR, MANAGER)
+                route(PUT, "/v1/nodes/{id}/expiry", this::setExpiry, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeExpiry")
                         .describedAs("Extends or ends the sign-in of a user's node.")
                         .parameter(NODE_ID)
-                        .accepts(UserMessages.SetExpiryRequest.class)
+                        .accepts(SetExpiryRequest.class)
                         .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/tags", this::setTags, OPERATOR, MANAGER)
+                route(PUT, "/v1/nodes/{id}/tags", this::setTags, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeTags")
                         .describedAs("Replaces all tags of a node.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.SetTagsRequest.class)
+                        .accepts(SetTagsRequest.class)
                         .conditional()
                         .returns(NodeInfo.class),
-route(POST, "/v1/nodes/{id}/tag-grants", this::grantTag, OPERATOR, MANAGER)
+                route(POST, "/v1/nodes/{id}/tag-grants", this::grantTag, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "grantNodeTag")
                         .describedAs("Gives a node a tag for a limited time, or replaces the expiry of such a tag.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.GrantTagRequest.class)
+                        .accepts(GrantTagRequest.class)
                         .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/hub", this::setHub, OPERATOR, MANAGER)
-                        .named(ApiTag.NODES, "setNodeHub")
-                        .describedAs("Sets whether a node is a hub, which forwards traffic"
-                                + " between nodes that have no tunnel to each other.")
-                        .parameter(NODE_ID)
-                        .accepts(ApiRequests.SetHubRequest.class)
-                        .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/ipv6", this::setIpv6, ITSELF)
+                route(PUT, "/v1/nodes/{id}/ipv6", this::setIpv6, ITSELF)
                         .named(ApiTag.AGENT, "reportIpv6Support")
                         .describedAs("Reports whether a node can use its IPv6 address. If not, DNS omits it.")
                         .parameter(NODE_ID)
                         .accepts(SetIpv6Request.class)
                         .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/advertised-routes", this::advertiseRoutes, ITSELF)
-                        .named(ApiTag.AGENT, "advertiseRoutes")
-                        .describedAs("Sets the subnet routes that a node advertises.")
-                        .parameter(NODE_ID)
-                        .accepts(SetRoutesRequest.class)
-                        .returns(NodeInfo.class),
-route(PUT, "/v1/nodes/{id}/routes", this::approveRoutes, OPERATOR, MANAGER)
-                        .named(ApiTag.NODES, "approveRoutes")
-                        .describedAs("Replaces the approved subset of a node's advertised subnet routes.")
-                        .parameter(NODE_ID)
-                        .query(
-                                "same-site",
-                                boolean.class,
-                                "Make the node a standby router for subnets that another node already routes.")
-                        .accepts(SetRoutesRequest.class)
-                        .conditional()
-                        .returns(NodeInfo.class),
-route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
+                route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
                         .named(ApiTag.DEVICES, "renewDevice")
                         .describedAs("Sets or removes the expiry of a device. Its configuration stays valid.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.RenewDeviceRequest.class)
-                        .returns(NodeInfo.class));
-}
-
+                        .accepts(RenewDeviceRequest.class)
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes", this::joinPlain, OPERATOR, MANAGER)
+                        .named(ApiTag.NODES, "joinPlainNode")
+                        .describedAs("Joins a peer that runs plain WireGuard instead of an agent, with a join token.")
+                        .accepts(PlainJoinRequest.class)
+                        .returns(201, NodeInfo.class)
+                        // The request ID in the body makes this idempotent.
+                        .withoutIdempotencyKey()
+                        .failsWith(404, 409));
+    }
 
     private void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
@@ -351,10 +332,9 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
     private void requireSupportedAgent(
             ApiCallerIdentity.Member member, NodePresenceTracker.Sender sender, Heartbeat heartbeat, Lease lease) {
         FeatureLevels.findAgentIncompatibility(heartbeat.maxFeatureLevel()).ifPresent(reason -> {
-            Heartbeat failed =
-                    heartbeat.toBuilder().forwarding(null).failure(reason).build();
+            Heartbeat failed = heartbeat.with().forwarding(null).failure(reason).build();
             context.presence().recordHeartbeat(member.node().id(), sender, failed, lease);
-            throw new ProblemDetailsException(400, ApiProblemType.AGENT_TOO_OLD, reason);
+            throw new ProblemDetailsException(400, ProblemType.AGENT_TOO_OLD, reason);
         });
     }
 
@@ -365,7 +345,7 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
         Heartbeat.ForwardingReport report = heartbeat.forwarding();
         boolean isTrusted = report == null
                 || (isMonitoring && (node.isGateway() || report.devices().isEmpty()));
-        return isTrusted ? heartbeat : heartbeat.toBuilder().forwarding(null).build();
+        return isTrusted ? heartbeat : heartbeat.withForwarding(null);
     }
 
     /** Drops the announcements that can have no effect, so that they do not shorten the node's lease. */
@@ -375,7 +355,8 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
             return heartbeat;
         }
         DnsSettings dns = context.fabric().view().cluster().orElseThrow().dns();
-        return heartbeat.toBuilder()
+        return heartbeat
+                .with()
                 .services(announced.stream()
                         .filter(service -> dns.isEligible(node, service))
                         .toList())
@@ -409,7 +390,7 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
             context.presence().cloneWarning(member.node().id()).ifPresent(warning -> {
-                throw new ProblemDetailsException(409, ApiProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
+                throw new ProblemDetailsException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
             });
         }
         update(
@@ -447,7 +428,7 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
     }
 
     private void renewDevice(RestExchange exchange) {
-        long seconds = exchange.parseBody(ApiRequests.RenewDeviceRequest.class).ttlSeconds();
+        long seconds = exchange.parseBody(RenewDeviceRequest.class).ttlSeconds();
         Duration ttl = seconds == 0 ? null : Duration.ofSeconds(seconds);
         update(exchange, device -> new RenewDevice(device, ttl));
     }
@@ -458,7 +439,7 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
     }
 
     private void setOwner(RestExchange exchange) {
-        String owner = exchange.parseBody(UserMessages.SetOwnerRequest.class).owner();
+        String owner = exchange.parseBody(SetOwnerRequest.class).owner();
         update(exchange, node -> new SetNodeOwner(node, owner));
     }
 
@@ -467,8 +448,8 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
     }
 
     private void setExpiry(RestExchange exchange) {
-        Duration ttl = Duration.ofSeconds(
-                exchange.parseBody(UserMessages.SetExpiryRequest.class).ttlSeconds());
+        Duration ttl =
+                Duration.ofSeconds(exchange.parseBody(SetExpiryRequest.class).ttlSeconds());
         update(exchange, node -> new SetNodeExpiry(node, ttl));
     }
 
@@ -479,33 +460,11 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
     }
 
     private void grantTag(RestExchange exchange) {
-        var body = exchange.parseBody(ApiRequests.GrantTagRequest.class);
+        var body = exchange.parseBody(GrantTagRequest.class);
         change(
                 exchange,
                 (actor, request, node) -> nodes.grantTag(
                         actor, request, node, body.tag(), Duration.ofSeconds(body.seconds()), body.reason()));
-    }
-
-    private void setHub(RestExchange exchange) {
-        SetHubRequest body = exchange.parseBody(SetHubRequest.class);
-        change(exchange, (actor, request, node) -> nodes.setHub(actor, request, node, body.hub()));
-    }
-
-    private void advertiseRoutes(RestExchange exchange) {
-        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
-        update(
-                exchange,
-                node -> node.routing().advertised().equals(body.routes()),
-                node -> new AdvertiseRoutes(node, body.routes()));
-    }
-
-    private void approveRoutes(RestExchange exchange) {
-        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
-        boolean sameSite = exchange.booleanParam("same-site");
-        String ifMatch = exchange.ifMatch();
-        change(
-                exchange,
-                (actor, request, node) -> nodes.approveRoutes(actor, request, node, body.routes(), sameSite, ifMatch));
     }
 
     private void release(RestExchange exchange) {
@@ -542,7 +501,7 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
      * Updates data that a node reports about itself. Skips the write if nothing has changed. Every write is audited and
      * sent to all nodes.
      */
-    private void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
+    public void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
         String idOrName = exchange.pathParam("id");
         Function<NodeId, CompletionStage<NodeId>> submit = submitter(exchange, command);
         respondWithNode(exchange, support.readLatest().thenCompose(read -> {
@@ -569,18 +528,18 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
                 .thenApply(accepted -> node);
     }
 
-    /** A method of {@link Membership} that changes one node. */
-    private interface NodeChange {
-        CompletionStage<NodeSummary> apply(Actor actor, RequestId request, NodeId node);
+    /** A method of {@link NodeService} that changes one node. */
+    public interface NodeChange {
+        CompletionStage<Node> apply(Actor actor, RequestId request, NodeId node);
     }
 
-    private void change(RestExchange exchange, NodeChange change) {
+    public void change(RestExchange exchange, NodeChange change) {
         RequestId requestId = exchange.requestId();
         respondWithNode(
                 exchange,
                 resolveId(exchange.pathParam("id"))
                         .thenCompose(node -> change.apply(exchange.actor(), requestId, node))
-                        .thenApply(NodeSummary::id));
+                        .thenApply(Node::id));
     }
 
     private void respondWithNode(RestExchange exchange, CompletionStage<NodeId> changed) {
@@ -602,7 +561,7 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
     public static Node find(FabricStateView view, String idOrName) {
         Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
         return node.orElseThrow(() -> new CommandRejectedException(
-                new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
+                new CommandRejection(ProblemType.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
     }
 
     /** Finds a removed node by ID or name. Returns the latest match, or empty if a current node has that name. */
@@ -623,5 +582,20 @@ route(POST, "/v1/devices/{id}/renew", this::renewDevice, OPERATOR, MANAGER)
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    private void joinPlain(RestExchange exchange) {
+        PlainJoinRequest body = exchange.parseBody(PlainJoinRequest.class);
+        support.respondAsync(
+                exchange,
+                nodes.joinPlain(
+                        body.requestId(),
+                        exchange.caller().remoteAddress(),
+                        body.token(),
+                        body.name(),
+                        body.publicKey(),
+                        body.endpoint()),
+                201,
+                node -> row(node, null));
     }
 }

@@ -8,6 +8,8 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.nodes.NodeApi.Outage;
+import io.wgfabric.client.internal.nodes.NodeMessages.OutageList;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -38,13 +40,13 @@ public final class OutageResource {
                         String.class,
                         "Up to " + MAX_NODES
                                 + " comma-separated node IDs. Lists what their removal would break instead.")
-                .returns(Outage.OutageList.class));
+                .returns(OutageList.class));
     }
 
     private void list(RestExchange exchange) {
         String without = exchange.queryParam("without");
         List<NodeId> ids = without == null ? List.of() : validated(() -> parseIds(without));
-        support.respondToRead(exchange, read -> new Outage.OutageList(detect(read.view(), ids)));
+        support.respondToRead(exchange, read -> new OutageList(detect(read.view(), ids)));
     }
 
     private static List<NodeId> parseIds(String text) {

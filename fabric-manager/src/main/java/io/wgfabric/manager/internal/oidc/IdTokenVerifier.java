@@ -18,7 +18,7 @@ import com.nimbusds.openid.connect.sdk.Nonce;
 import com.nimbusds.openid.connect.sdk.claims.IDTokenClaimsSet;
 import com.nimbusds.openid.connect.sdk.validators.BadJWTExceptions;
 import com.nimbusds.openid.connect.sdk.validators.IDTokenValidator;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.Actor;
 import java.text.ParseException;
 import java.util.Set;
 import java.util.stream.Collectors;

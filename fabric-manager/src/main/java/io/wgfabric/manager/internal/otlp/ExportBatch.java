@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.otlp;
 
-import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.manager.internal.flows.FlowCursor;
 import io.wgfabric.manager.internal.flows.FlowStore;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.otlp;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.manager.internal.flows.FlowCursor;
 import java.util.List;

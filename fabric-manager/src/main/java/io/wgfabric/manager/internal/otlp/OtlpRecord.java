@@ -1,10 +1,10 @@
 package io.wgfabric.manager.internal.otlp;
 
-import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Instant;

@@ -13,6 +13,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -22,23 +23,23 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicyApi.NodeAccess;
+import io.wgfabric.api.policy.PolicyApi.PolicyExplanation;
+import io.wgfabric.api.policy.PolicyApi.PolicyVersionInfo;
+import io.wgfabric.api.policy.PolicyApi.RuleAccess;
+import io.wgfabric.api.policy.PolicyImpact;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.policy.PolicyStatus;
+import io.wgfabric.api.policy.PolicyStatus.UnfilteredNode;
+import io.wgfabric.client.internal.policy.PolicyMessages.PolicyVersionsResponse;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.policy.DefaultPolicyStore;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.policy.PolicyEvaluator;
+import io.wgfabric.core.internal.policy.PolicyStore;
 import io.wgfabric.core.internal.state.EntityTags;
-import io.wgfabric.manager.client.model.PolicyExplanation;
-import io.wgfabric.manager.client.model.PolicyImpact;
-import io.wgfabric.manager.client.model.PolicyResponse;
-import io.wgfabric.manager.client.model.PolicyVersionInfo;
-import io.wgfabric.manager.client.model.UnfilteredNode;
 import io.wgfabric.manager.internal.ipam.IpAddressResource;
 import io.wgfabric.manager.internal.nodes.NodeResource;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.PolicyVersionsResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
@@ -64,8 +65,7 @@ public final class AccessPolicyResource {
     private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
 
     /** An access policy that allows all traffic, which is equivalent to having no policy. */
-    private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
-            null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
+    private static final AccessPolicy ALLOW_ALL = AccessPolicy.EMPTY.allowAllPorts("*", "*");
 
     private static final int MAX_LISTED_NODES = 20;
 
@@ -78,36 +78,36 @@ public final class AccessPolicyResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/callers/{address}", this::showCaller, NODE)
+        return List.of(
+                route(GET, "/v1/callers/{address}", this::showCaller, NODE)
                         .named(ApiTag.AGENT, "getCaller")
                         .describedAs(
                                 "Identifies the node at an address, if a rule connects it with the requesting node.")
                         .parameter(path("address", Address.class, "Overlay address at the other end of a connection."))
                         .returns(CallerResponse.class),
-route(GET, "/v1/nodes/{id}/access", this::showNodeAccess, VIEWER, MANAGER)
+                route(GET, "/v1/nodes/{id}/access", this::showNodeAccess, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "getNodeAccess")
                         .describedAs("Lists who can reach a node, and what it can reach.")
                         .parameter(NODE_ID)
-                        .returns(ApiResponses.NodeAccessResponse.class),
-route(GET, "/v1/policy", this::show, VIEWER, MANAGER)
+                        .returns(NodeAccess.class),
+                route(GET, "/v1/policy", this::show, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "getPolicy")
                         .describedAs("Returns the access policy and the nodes that do not enforce it.")
-                        .returns(PolicyResponse.class),
-route(PUT, "/v1/policy", this::set, ADMIN)
+                        .returns(PolicyStatus.class),
+                route(PUT, "/v1/policy", this::set, ADMIN)
                         .named(ApiTag.POLICY, "setPolicy")
                         .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
                         .conditional()
                         .returns(PolicyImpact.class),
-route(DELETE, "/v1/policy", this::remove, ADMIN)
+                route(DELETE, "/v1/policy", this::remove, ADMIN)
                         .named(ApiTag.POLICY, "removePolicy")
                         .describedAs("Removes the access policy, allowing all traffic between nodes.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .conditional()
                         .returns(PolicyImpact.class),
-route(POST, "/v1/policy/test", this::test, VIEWER, MANAGER)
+                route(POST, "/v1/policy/test", this::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
                         .describedAs("Checks an access policy as setPolicy does, without applying it." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
@@ -115,7 +115,7 @@ route(POST, "/v1/policy/test", this::test, VIEWER, MANAGER)
                         .accepts(AccessPolicy.class)
                         .returns(PolicyImpact.class)
                         .withoutIdempotencyKey(),
-route(GET, "/v1/policy/explain", this::explain, VIEWER, MANAGER)
+                route(GET, "/v1/policy/explain", this::explain, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "explainConnection")
                         .describedAs("Explains whether a connection is allowed, and by which rule.")
                         .requiredQuery("from", String.class, "Source of the connection: a node name, ID or address.")
@@ -125,12 +125,11 @@ route(GET, "/v1/policy/explain", this::explain, VIEWER, MANAGER)
                                 "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
                         .requiredQuery("port", PortRange.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
                         .returns(PolicyExplanation.class),
-route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
+                route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "listPolicyVersions")
                         .describedAs("Lists recent versions of the access policy, with the active one last.")
-                        .returns(ApiResponses.PolicyVersionsResponse.class));
-}
-
+                        .returns(PolicyVersionsResponse.class));
+    }
 
     private static List<PolicyVersion> versions(FabricStateView view) {
         return view.cluster().map(Cluster::policyVersions).orElse(List.of());
@@ -153,11 +152,11 @@ route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
             String etag = EntityTags.ofPolicy(versions);
             exchange.setEntityTag(etag);
             if (versions.isEmpty()) {
-                return new PolicyResponse(null, null, null, null, null, List.of(), etag, read.staleFlag());
+                return new PolicyStatus(null, null, null, null, null, List.of(), etag, read.staleFlag());
             }
             PolicyVersion latest = versions.get(versions.size() - 1);
             List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
-            return new PolicyResponse(
+            return new PolicyStatus(
                     latest.number(),
                     latest.since(),
                     author(view, latest),
@@ -215,14 +214,14 @@ route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
             Node node = NodeResource.find(view, idOrName);
-            return new ApiResponses.NodeAccessResponse(
+            return new NodeAccess(
                     activePolicy(view).isPresent(),
                     ruleAccess(view, node, AccessRule::to, AccessRule::from),
                     ruleAccess(view, node, AccessRule::from, AccessRule::to));
         });
     }
 
-    private static List<ApiResponses.RuleAccess> ruleAccess(
+    private static List<RuleAccess> ruleAccess(
             FabricStateView view,
             Node node,
             Function<AccessRule, List<PolicySelector>> ownSide,
@@ -240,7 +239,7 @@ route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
                             .map(other -> Objects.requireNonNull(other.name()))
                             .sorted()
                             .toList();
-                    return new ApiResponses.RuleAccess(
+                    return new RuleAccess(
                             i + 1,
                             policy.rules().get(i).name(),
                             selectors,
@@ -280,8 +279,7 @@ route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
     }
 
     private static SetPolicy toCommand(PolicyFile file, RestExchange exchange) {
-        return new SetPolicy(
-                file.policy(), exchange.booleanParam("merge-tenants"), exchange.ifMatch(), file.text());
+        return new SetPolicy(file.policy(), exchange.booleanParam("merge-tenants"), exchange.ifMatch(), file.text());
     }
 
     private static PolicyFile parsePolicy(RestExchange exchange) {
@@ -310,7 +308,7 @@ route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
         respondWithImpact(
                 exchange,
                 file.policy(),
-                DefaultPolicyStore.testAndSubmit(
+                PolicyStore.testAndSubmit(
                         context.fabric(), exchange.actor(), exchange.requestId(), command, file::locate));
     }
 

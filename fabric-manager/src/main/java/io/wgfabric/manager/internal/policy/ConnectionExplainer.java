@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.policy;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -10,19 +11,18 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicyApi.PolicyExplanation;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.manager.client.model.PolicyExplanation;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
 import io.wgfabric.manager.internal.nodes.NodeResource;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
@@ -136,7 +136,7 @@ public final class ConnectionExplainer {
                                     + policy.rules().get(i),
                             i + 1);
                 }
-                allowedPorts.addAll(Objects.requireNonNull(rule.ports()));
+                allowedPorts.addAll(rule.ports().orElseThrow());
             }
         }
         if (ports.isCoveredBy(allowedPorts)) {

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.policy;
 
+import io.wgfabric.api.cluster.ClusterStatus.PolicyProblems;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Prefix;
@@ -7,7 +8,6 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.policy.PolicyEvaluator;
 import io.wgfabric.core.internal.tenants.TenantIsolationHandler;
-import io.wgfabric.manager.client.model.StatusResponse.PolicyProblems;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.relay;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import java.nio.ByteBuffer;

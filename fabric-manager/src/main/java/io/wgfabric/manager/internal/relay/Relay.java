@@ -5,8 +5,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.manager.http.RestRequest;
@@ -20,8 +20,8 @@ import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -286,7 +286,7 @@ public final class Relay implements AutoCloseable {
                 .cluster()
                 .map(Cluster::meshSettings)
                 .orElse(MeshSettings.DEFAULT)
-                .relayMbpsOrDefault();
+                .relayMbps();
     }
 
     /** Only nodes that see each other have a tunnel. A frame to the sender itself tests its transport. */

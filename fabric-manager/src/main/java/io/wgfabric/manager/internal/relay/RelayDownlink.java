@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.relay;
 
 import io.netty.buffer.ByteBuf;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.net.InetSocketAddress;

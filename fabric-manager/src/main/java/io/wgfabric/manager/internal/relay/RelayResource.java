@@ -28,23 +28,22 @@ public final class RelayResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, "/v1/relay/key", this::key, NODE)
+        return List.of(
+                route(GET, "/v1/relay/key", this::key, NODE)
                         .named(ApiTag.AGENT, "getRelayKey")
                         .describedAs("Returns the key with which the node registers with relays over UDP.")
                         .returns(RelayKeyResponse.class),
-route(GET, RelayFrame.HTTP_PATH, this::receive, NODE)
+                route(GET, RelayFrame.HTTP_PATH, this::receive, NODE)
                         .named(ApiTag.AGENT, "receiveRelayFrames")
                         .describedAs(
                                 "Streams the encrypted packets that other nodes send to this node through the relay.")
                         .produces(ApiRoute.BINARY),
-route(POST, RelayFrame.HTTP_PATH, this::send, NODE)
+                route(POST, RelayFrame.HTTP_PATH, this::send, NODE)
                         .named(ApiTag.AGENT, "sendRelayFrames")
                         .describedAs("Relays encrypted packets to other nodes.")
                         .accepts(byte[].class)
                         .withoutIdempotencyKey());
-}
-
+    }
 
     private void key(RestExchange exchange) {
         exchange.noStore().sendJson(200, new RelayKeyResponse(keys.keyOf(caller(exchange))));

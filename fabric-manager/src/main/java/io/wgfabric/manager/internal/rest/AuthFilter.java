@@ -2,16 +2,15 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.StateReplica;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.internal.identity.OidcAuthenticator;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
@@ -21,6 +20,7 @@ import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.security.cert.CertificateException;
@@ -151,7 +151,7 @@ public final class AuthFilter {
     /** Rejects an unauthenticated request if its source address has sent too many. */
     public void rateLimitAnonymous(ApiCallerIdentity caller) {
         if (caller.id() == null && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
-            rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
+            rejections.record("any", ProblemType.TOO_MANY_REQUESTS, caller.remoteAddress());
             throw rateLimited("too many unauthenticated requests from your address; retry later");
         }
     }
@@ -270,7 +270,7 @@ public final class AuthFilter {
 
     /** Adds one to the count of rejected requests. The count is reported in the audit log. */
     public void recordRejection(ApiCallerIdentity caller, String route) {
-        rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
+        rejections.record(route, ProblemType.NOT_ALLOWED, caller.remoteAddress());
     }
 
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */

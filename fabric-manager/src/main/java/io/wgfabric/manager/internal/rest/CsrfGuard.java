@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.Objects;
@@ -34,7 +34,7 @@ public final class CsrfGuard {
                 expected)) {
             throw new ProblemDetailsException(
                     403,
-                    ApiProblemType.CROSS_SITE,
+                    ProblemType.CROSS_SITE,
                     "cross-site request rejected: session cookies work only in the web UI"
                             + "; behind a reverse proxy, set the manager's --public-url");
         }

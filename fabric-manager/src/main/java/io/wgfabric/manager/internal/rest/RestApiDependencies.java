@@ -1,11 +1,11 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.configs.NetmapPublisher;
 import io.wgfabric.core.internal.devices.DeviceService;
@@ -17,6 +17,7 @@ import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.manager.internal.identity.CredentialUseTracker;
 import io.wgfabric.manager.internal.otlp.ExportStatus;
@@ -26,20 +27,21 @@ import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The manager services on which the REST API depends.
  *
- * @param api the facades that Java callers use; a resource makes a change through them if they offer it
+ * @param api the services for the changes that take more than one command or check
  * @param clock the time on which the managers agree
  */
 public record RestApiDependencies(
         FabricStateReplica fabric,
         ClusterKeyring keyring,
         NodeJoinService admission,
-        EmbeddedFabric api,
+        CoreServices api,
         SealingKeyRotation sealing,
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,
@@ -55,6 +57,40 @@ public record RestApiDependencies(
         CredentialUseTracker credentialUses,
         FlowStore flows,
         ExportStatus export) {
+    /** Creates the services of one manager. */
+    public static RestApiDependencies of(
+            FabricStateReplica fabric,
+            ClusterKeyring keyring,
+            Function<FabricStateView, Bytes> sealingKey,
+            NodePresenceTracker presence,
+            NodeId self,
+            ReverseProxySettings proxies,
+            FlowStore flows) {
+        NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
+        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
+        NodeJoinService admission =
+                new NodeJoinService(fabric, keyring, netmaps, rejections, sealingKey, fabric.clock(), presence);
+        return new RestApiDependencies(
+                fabric,
+                keyring,
+                admission,
+                new CoreServices(fabric, keyring, netmaps, rejections, admission),
+                new SealingKeyRotation(fabric, sealingKey),
+                new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
+                new PresharedKeyIssuer(fabric, sealingKey),
+                new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
+                new DeviceService(fabric, keyring, rejections, presence, sealingKey),
+                netmaps,
+                rejections,
+                presence,
+                new OutdatedNetmapDetector(),
+                self,
+                proxies,
+                fabric.clock(),
+                new CredentialUseTracker(),
+                flows,
+                new ExportStatus(fabric.clock()));
+    }
 
     /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
     public String apiAddress() {

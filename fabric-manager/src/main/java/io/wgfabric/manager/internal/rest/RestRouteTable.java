@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.rest;
 import io.wgfabric.manager.internal.audit.AuditResource;
 import io.wgfabric.manager.internal.cluster.BackupResource;
 import io.wgfabric.manager.internal.cluster.StatusResource;
+import io.wgfabric.manager.internal.configs.ConfigResource;
 import io.wgfabric.manager.internal.configs.NetmapStreamResource;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.configs.RolloutResource;
@@ -33,7 +34,9 @@ import io.wgfabric.manager.internal.relay.RelayResource;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
+import io.wgfabric.manager.internal.routes.SubnetRouteResource;
 import io.wgfabric.manager.internal.services.ServiceResource;
+import io.wgfabric.manager.internal.tenants.TenantResource;
 import io.wgfabric.manager.internal.tokens.JoinTokenResource;
 import java.net.URI;
 import java.util.List;
@@ -56,37 +59,42 @@ final class RestRouteTable {
             NetmapUpdateSender broadcaster,
             Relay relay) {
         AsyncRestResponder support = new AsyncRestResponder(context.fabric());
+        NodeResource nodes = new NodeResource(context, support);
         RolloutResource rollout = new RolloutResource(context, support);
         return Stream.of(
-                new JoinTokenResource(context, support).routes(),
-                new IpAddressResource(context, support).routes(),
-                new NetmapStreamResource(broadcaster, metrics).routes(),
-                rollout.routes(),
-                new NodeJoinResource(context, support, auth, metrics).routes(),
-                new NodeResource(context, support).routes(),
-                new CertificateResource(context).routes(),
-                new OutageResource(support, context.presence()).routes(),
-                new AccessPolicyResource(context, support).routes(),
-                new PolicyPreviewResource(context.flows(), support).routes(),
-                new DnsResource(support).routes(),
-                new ServiceResource(context.api().services(), support, rollout::isAppliedByPeersOf).routes(),
-                new MeshSettingsResource(context, support).routes(),
-                new NodeConnectivityResource(context, support, broadcaster).routes(),
-                new RelayResource(relay, context.relayKeys()).routes(),
-                new DeviceResource(context, support).routes(),
-                new UserResource(context.api().users(), support, context.fabric()::time).routes(),
-                new OperatorCredentialResource(context, support).routes(),
-                new IdentityProviderResource(support, auth, oidc, () -> URI.create(context.webUiUrl())).routes(),
-                new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
-                new AccountResource(context, support, oidc).routes(),
-                new WebUiSessionResource(context, support, auth, sessions, oidc).routes(),
-                new SigningKeyResource(context, support).routes(),
-                new AuditResource(support).routes(),
-                new FlowResource(context.flows(), support).routes(),
-                new StatusResource(context, support).routes(),
-                new BackupResource(context, support, auth).routes(),
-                metrics.routes(),
-                new OpenApiDocument().routes())
+                        new JoinTokenResource(context, support).routes(),
+                        new IpAddressResource(context, support).routes(),
+                        new NetmapStreamResource(broadcaster, metrics).routes(),
+                        new ConfigResource(context, support).routes(),
+                        rollout.routes(),
+                        new NodeJoinResource(context, support, auth, metrics).routes(),
+                        nodes.routes(),
+                        new CertificateResource(context).routes(),
+                        new OutageResource(support, context.presence()).routes(),
+                        new AccessPolicyResource(context, support).routes(),
+                        new PolicyPreviewResource(context.flows(), support).routes(),
+                        new TenantResource(support).routes(),
+                        new DnsResource(support).routes(),
+                        new ServiceResource(context.api().services(), support, rollout::isAppliedByPeersOf).routes(),
+                        new SubnetRouteResource(nodes, context.api().nodes()).routes(),
+                        new MeshSettingsResource(context, support).routes(),
+                        new NodeConnectivityResource(context, support, broadcaster).routes(),
+                        new RelayResource(relay, context.relayKeys()).routes(),
+                        new DeviceResource(context, support).routes(),
+                        new UserResource(context.api().users(), support, context.fabric()::time).routes(),
+                        new OperatorCredentialResource(context, support).routes(),
+                        new IdentityProviderResource(support, auth, oidc, () -> URI.create(context.webUiUrl()))
+                                .routes(),
+                        new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
+                        new AccountResource(context, support, oidc).routes(),
+                        new WebUiSessionResource(context, support, auth, sessions, oidc).routes(),
+                        new SigningKeyResource(context, support).routes(),
+                        new AuditResource(support).routes(),
+                        new FlowResource(context.flows(), support).routes(),
+                        new StatusResource(context, support).routes(),
+                        new BackupResource(context, support, auth).routes(),
+                        metrics.routes(),
+                        new OpenApiDocument().routes())
                 .flatMap(List::stream)
                 .toList();
     }

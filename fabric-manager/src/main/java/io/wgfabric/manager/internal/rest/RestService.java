@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
@@ -23,8 +24,8 @@ import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -120,7 +121,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 broadcaster::requestRelayRefresh);
         metrics = new ManagerMetrics(context, broadcaster::size, relay);
         apiRoutes = RestRouteTable.apiRoutes(context, auth, sessions, oidc, metrics, broadcaster, relay);
-        router = new RequestRouter(Stream.concat(apiRoutes.stream(), WebUiAssets.routes().stream()).toList());
+        router = new RequestRouter(
+                Stream.concat(apiRoutes.stream(), WebUiAssets.routes().stream()).toList());
         userRechecks = new UserRecheckController(context.fabric(), oidc);
         userRechecks.start();
     }
@@ -141,11 +143,21 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     @Override
     public CompletionStage<RestResponse> handle(RestRequest request) {
+        return handle(request, null);
+    }
+
+    /** Handles a request of the application that embeds this manager, which needs no credential. */
+    CompletionStage<RestResponse> handleAs(Actor application, RestRequest request) {
+        return handle(request, new ApiCallerIdentity.Application(application));
+    }
+
+    private CompletionStage<RestResponse> handle(RestRequest request, @Nullable ApiCallerIdentity knownCaller) {
         Map<String, String> headers = new LinkedHashMap<>(SECURITY_HEADERS);
         // Clients compare their clocks with the one used to validate certificates and tokens.
         headers.put("Date", HTTP_DATE.format(context.clock().instant()));
         return CompletableFuture.completedFuture(request)
-                .thenCompose(received -> route(withActualClient(received), headers))
+                .thenCompose(received ->
+                        route(knownCaller == null ? withActualClient(received) : received, knownCaller, headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
                     headers.putAll(response.headers());
@@ -175,7 +187,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 request.bodyStream());
     }
 
-    private CompletionStage<RestResponse> route(RestRequest request, Map<String, String> headers) {
+    private CompletionStage<RestResponse> route(
+            RestRequest request, @Nullable ApiCallerIdentity knownCaller, Map<String, String> headers) {
         if (request.body().length > MAX_BODY_BYTES) {
             throw new ProblemDetailsException(ProblemDetails.ofHttp(413));
         }
@@ -193,7 +206,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
         boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
         return CompletableFuture.completedFuture(request.certificates())
-                .thenApply(chain -> auth.authenticate(chain, authorization, session, request.remoteAddress(), exempt))
+                .thenApply(chain -> knownCaller != null
+                        ? knownCaller
+                        : auth.authenticate(chain, authorization, session, request.remoteAddress(), exempt))
                 .thenCompose(caller -> dispatch(request, match, caller, session, headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
@@ -238,7 +253,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     private RestResponse reject(RestRequest request, Throwable failure) {
         ProblemDetails problem = ProblemDetails.of(failure);
-        if (problem.slug().equals(ApiProblemType.INTERNAL.slug())) {
+        if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
             LOGGER.log(Level.ERROR, "Failed to handle " + request, ProblemDetails.unwrap(failure));
         }
         return reject(problem.withManagerNames(context.fabric().view()));

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.replica.FabricStateReplica;

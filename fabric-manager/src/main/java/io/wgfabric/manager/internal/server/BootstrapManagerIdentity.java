@@ -15,7 +15,8 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** The credentials for bootstrapping the first manager of a new or restored cluster. No join token is needed. */
-public record BootstrapManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
+public record BootstrapManagerIdentity(
+        ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
 
     public static BootstrapManagerIdentity prepare(ClusterKeyring keyring, InstantSource clock) {
         NodeId self = NodeId.of(new SecureRandom().nextLong());

@@ -1,19 +1,19 @@
 package io.wgfabric.manager.internal.server;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.storage.DataDirectory;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.io.IOException;
 import java.security.SecureRandom;

@@ -1,16 +1,17 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
@@ -209,8 +210,8 @@ public final class ClusterDiscovery {
     }
 
     private static CompletionStage<RestResponse> reject(String detail) {
-        return CompletableFuture.completedFuture(ProblemDetails.of(403, CommandRejection.Reason.NOT_ALLOWED, detail)
-                .toResponse());
+        return CompletableFuture.completedFuture(
+                ProblemDetails.of(403, ProblemType.NOT_ALLOWED, detail).toResponse());
     }
 
     private static CompletionStage<DiscoveryResponse> admit(
@@ -225,7 +226,7 @@ public final class ClusterDiscovery {
         if (context.fabric().log().status().connected().contains(existing.id().text())) {
             String message =
                     "manager " + existing.name() + " is already running with this name or address; choose another";
-            throw new CommandRejectedException(new CommandRejection(CommandRejection.Reason.NAME_TAKEN, message));
+            throw new CommandRejectedException(new CommandRejection(ProblemType.NAME_TAKEN, message));
         }
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));

@@ -2,24 +2,20 @@ package io.wgfabric.manager.internal.server;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.manager.internal.oidc.TerminalSignInClient;
 import io.wgfabric.manager.internal.storage.DataDirectory;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ProxySettings;
-import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.lang.System.Logger;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -31,7 +27,6 @@ import tools.jackson.core.JacksonException;
 
 /** Creates API clients for CLI commands. A client authenticates with a credential file or as the local manager. */
 public final class ManagerApiClientFactory {
-    private static final Logger LOGGER = System.getLogger(ManagerApiClientFactory.class.getName());
 
     public record ClientWithTrust(ControlPlaneClient client, ClusterTrustManager trust) {}
 
@@ -47,38 +42,8 @@ public final class ManagerApiClientFactory {
 
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
         OperatorCredentialFile operator = OperatorCredentialFile.read(file);
-        ClusterTrustManager trust = managerTrust(trustBundleOf(operator), operator.cluster());
-        return forOperator(
-                operator,
-                List.of(),
-                ProxySettings.fromEnvironment(),
-                trust.withNewCaListener(newCa -> saveCa(newCa, file)));
-    }
-
-    /** Updates the manager addresses in an operator's credential file. The original managers may disappear. */
-    public static void updateManagerAddresses(Path file, List<String> managers) {
-        try {
-            OperatorCredentialFile operator = OperatorCredentialFile.read(file);
-            if (!managers.isEmpty() && !Set.copyOf(managers).equals(Set.copyOf(operator.managers()))) {
-                OperatorCredentialFile.update(file, current -> current.withManagers(managers));
-            }
-        } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "Failed to update the manager addresses in {0}: {1}", file, e.getMessage());
-        }
-    }
-
-    private static Supplier<TrustBundle> trustBundleOf(OperatorCredentialFile operator) {
-        TrustBundle trustBundle = TrustBundle.of(Certificates.decode(operator.caCertificate()));
-        return () -> trustBundle;
-    }
-
-    private static void saveCa(X509Certificate newCa, Path file) {
-        try {
-            OperatorCredentialFile.update(file, current -> current.withCa(Certificates.encode(newCa)));
-        } catch (IOException e) {
-            String message = "Cannot add the new CA to {0}: {1}; replace the file using ''fabric operator create''";
-            LOGGER.log(Level.WARNING, message, file, e.getMessage());
-        }
+        ClusterTrustManager trust = operator.trustFollowingRotations(file);
+        return new ClientWithTrust(operator.connect(trust), trust);
     }
 
     /**
@@ -140,7 +105,7 @@ public final class ManagerApiClientFactory {
             if (Files.exists(file)) {
                 OperatorCredentialFile operator = OperatorCredentialFile.read(file);
                 // Prefer the manager's trust bundle, which follows CA rotations even if the operator file is unused.
-                Supplier<TrustBundle> trustBundle = node.hasJoined() ? node::trustedCas : trustBundleOf(operator);
+                Supplier<TrustBundle> trustBundle = node.hasJoined() ? node::trustedCas : operator::trustBundle;
                 return forOperator(
                         operator, managers, ProxySettings.NONE, managerTrust(trustBundle, operator.cluster()));
             }
@@ -201,7 +166,7 @@ public final class ManagerApiClientFactory {
 
     private static ControlPlaneClient anonymous(OperatorCredentialFile file) {
         return new ControlPlaneClient(
-                TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
+                TlsContexts.context(managerTrust(file::trustBundle, file.cluster())), file.managers(), null);
     }
 
     /** Returns an API client that authenticates with the given credentials. They need not be on disk yet. */
@@ -210,7 +175,7 @@ public final class ManagerApiClientFactory {
                         file,
                         List.of(),
                         ProxySettings.fromEnvironment(),
-                        managerTrust(trustBundleOf(file), file.cluster()))
+                        managerTrust(file::trustBundle, file.cluster()))
                 .client();
     }
 

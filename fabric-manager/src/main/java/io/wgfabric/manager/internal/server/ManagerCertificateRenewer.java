@@ -16,8 +16,8 @@ import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * and also persists the trust bundle. A manager holds the CA key and issues its own certificate, so a cluster recovers
  * even after all managers were down for a long time. Not thread-safe.
  */
-final class ManagerCertificateRenewer {
+public final class ManagerCertificateRenewer {
     private static final Logger LOGGER = System.getLogger(ManagerCertificateRenewer.class.getName());
 
     private final IdentityStore store;
@@ -42,7 +42,7 @@ final class ManagerCertificateRenewer {
 
     private @Nullable Input upToDateFor;
 
-    ManagerCertificateRenewer(
+    public ManagerCertificateRenewer(
             IdentityStore store, ManagerCredentials credentials, ClusterClock clock, ServerSettings settings) {
         this.store = store;
         this.credentials = credentials;
@@ -94,7 +94,7 @@ final class ManagerCertificateRenewer {
      * Renews this manager's certificate if needed. Also persists the trusted CAs. A failed write keeps the old
      * certificate.
      */
-    void renewIfNeeded(FabricStateView view, ClusterKeyring keyring) {
+    public void renewIfNeeded(FabricStateView view, ClusterKeyring keyring) {
         Input input = new Input(view.stateVersion(), credentials.certificate(), keyring.trustBundle());
         if (input.equals(upToDateFor) && !isDue(input.certificate())) {
             return;

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.server;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  * @param passphrase supplies the passphrase of the sealing key file
  * @param certificateLifetime the validity period of the node certificates that this manager issues
  */
+@RecordBuilder
 public record ManagerDependencies(
         ManagerHttpServer frontend,
         ReplicatedLogFactory logFactory,
@@ -26,7 +28,8 @@ public record ManagerDependencies(
         Consumer<String> progress,
         int featureLevel,
         PassphraseProvider passphrase,
-        Duration certificateLifetime) {
+        Duration certificateLifetime)
+        implements ManagerDependenciesBuilder.With {
 
     public ManagerDependencies(
             ManagerHttpServer frontend,
@@ -43,21 +46,5 @@ public record ManagerDependencies(
                 FeatureLevels.LATEST,
                 PassphraseProvider.NONE,
                 CertificateAuthority.NODE_CERT_LIFETIME);
-    }
-
-    /** Returns a copy that imitates a release with another feature level, for tests. */
-    ManagerDependencies withFeatureLevel(int level) {
-        return new ManagerDependencies(
-                frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);
-    }
-
-    public ManagerDependencies withPassphrase(PassphraseProvider provider) {
-        return new ManagerDependencies(
-                frontend, logFactory, agentLauncher, clock, progress, featureLevel, provider, certificateLifetime);
-    }
-
-    ManagerDependencies withCertificateLifetime(Duration lifetime) {
-        return new ManagerDependencies(
-                frontend, logFactory, agentLauncher, clock, progress, featureLevel, passphrase, lifetime);
     }
 }

@@ -1,13 +1,13 @@
 package io.wgfabric.manager.internal.server;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
@@ -36,8 +36,8 @@ import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;

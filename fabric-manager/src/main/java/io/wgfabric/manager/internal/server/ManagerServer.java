@@ -1,31 +1,18 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
-import io.wgfabric.core.internal.configs.NetmapPublisher;
-import io.wgfabric.core.internal.devices.DeviceService;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
-import io.wgfabric.core.internal.keys.SealingKeyRotation;
-import io.wgfabric.core.internal.keys.SigningKeyRotation;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.managers.RaftVoterController;
-import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
-import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.manager.internal.flows.FlowStore;
-import io.wgfabric.manager.internal.identity.CredentialUseTracker;
-import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.otlp.OtlpExporter;
 import io.wgfabric.manager.internal.relay.Relay;
-import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
@@ -44,8 +31,8 @@ import io.wgfabric.protocol.internal.storage.SecretFileCipher;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -54,7 +41,6 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -224,33 +210,17 @@ public final class ManagerServer implements AutoCloseable {
                 new SealingKeyUpdater(keyFile, node.identity().node());
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
-        NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
-        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
+
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
-        Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
-        NodeJoinService admission =
-                new NodeJoinService(fabric, keyring, netmaps, rejections, sealingKey, fabric.clock(), presence);
-        RestApiDependencies context = new RestApiDependencies(
+        RestApiDependencies context = RestApiDependencies.of(
                 fabric,
                 keyring,
-                admission,
-                new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission),
-                new SealingKeyRotation(fabric, sealingKey),
-                new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
-                new PresharedKeyIssuer(fabric, sealingKey),
-                new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
-                new DeviceService(fabric, keyring, rejections, presence, sealingKey),
-                netmaps,
-                rejections,
+                sealingKeyUpdater::keyFor,
                 presence,
-                new OutdatedNetmapDetector(),
                 node.identity().node(),
                 settings.proxiesOrNone(),
-                fabric.clock(),
-                new CredentialUseTracker(),
-                FlowStore.attach(fabric, directory.flowDirectory(), settings.flowLogBytes()),
-                new ExportStatus(fabric.clock()));
+                FlowStore.attach(fabric, directory.flowDirectory(), settings.flowLogBytes()));
         ManagerServer server = new ManagerServer(context, settings, node, environment);
         server.resources.addFirst(context.flows());
         try {
@@ -262,7 +232,7 @@ public final class ManagerServer implements AutoCloseable {
             server.resources.addFirst(server.localApi);
             server.localApi.start();
             // The nodes that lost this manager still have these netmaps, and can then continue with a delta.
-            netmaps.refresh(storedState);
+            context.netmaps().refresh(storedState);
             server.startServices(directory, advertised, addressBook, sealingKeyUpdater, credentials, environment);
         } catch (IOException | RuntimeException e) {
             server.closeResources();

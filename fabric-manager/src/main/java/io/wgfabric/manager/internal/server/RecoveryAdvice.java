@@ -12,7 +12,8 @@ import java.util.Optional;
  */
 public final class RecoveryAdvice {
     /** For a manager whose tombstone a quorum has confirmed. */
-    public static final String REJOIN = "to use this host again, move its data directory aside and join with a new token";
+    public static final String REJOIN =
+            "to use this host again, move its data directory aside and join with a new token";
 
     private static final String RUNBOOK = " (see docs/runbook/backup-and-recovery.md)";
 

@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.server;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.internal.log.RaftRole;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.managers.RaftVoterController;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.managers.ManagerRemovalDetector;

@@ -9,8 +9,8 @@ import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.Arrays;
 
 /**

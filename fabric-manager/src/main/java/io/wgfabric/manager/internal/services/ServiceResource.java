@@ -14,10 +14,9 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.net.ServiceInfo;
-import io.wgfabric.core.ServiceRegistry;
-import io.wgfabric.core.internal.services.DefaultServiceRegistry;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.api.services.ServiceInfo;
+import io.wgfabric.client.internal.services.ServiceMessages.SetServiceRequest;
+import io.wgfabric.core.internal.services.ServiceRegistry;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -54,7 +53,7 @@ public final class ServiceResource {
                         .named(ApiTag.SERVICES, "setService")
                         .describedAs("Creates a service, or changes its tag.")
                         .parameter(SERVICE)
-                        .accepts(ApiRequests.SetServiceRequest.class)
+                        .accepts(SetServiceRequest.class)
                         .returns(ServiceInfo.class),
                 route(DELETE, "/v1/services/{service}", this::remove, OPERATOR, MANAGER)
                         .named(ApiTag.SERVICES, "removeService")
@@ -72,13 +71,13 @@ public final class ServiceResource {
                 exchange,
                 read -> exchange.page(
                         read,
-                        DefaultServiceRegistry.describe(read.view()).stream(),
+                        ServiceRegistry.describe(read.view()).stream(),
                         service -> service.name().text(),
                         service -> service));
     }
 
     private void set(RestExchange exchange) {
-        String tag = exchange.parseBody(ApiRequests.SetServiceRequest.class).tag();
+        String tag = exchange.parseBody(SetServiceRequest.class).tag();
         support.respondAsync(exchange, services.set(exchange.actor(), exchange.requestId(), name(exchange), tag));
     }
 

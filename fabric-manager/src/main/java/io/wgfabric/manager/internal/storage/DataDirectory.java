@@ -3,7 +3,8 @@ package io.wgfabric.manager.internal.storage;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -14,8 +15,8 @@ import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.storage.SecretFileCipher;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final String RAFT = "raft";
 
     /** The subdirectory with the files that a manager has in common with a peer. */
-    public static final String NODE = "node";
+    public static final String NODE = OperatorCredentialFile.NODE_DIRECTORY;
 
     private static final Logger LOGGER = System.getLogger(DataDirectory.class.getName());
 

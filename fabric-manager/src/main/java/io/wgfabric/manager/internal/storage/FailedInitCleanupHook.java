@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.storage;
 
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 
 /** A shutdown hook that deletes a partially initialized data directory. Closing the hook cancels it. */
 public final class FailedInitCleanupHook implements AutoCloseable {

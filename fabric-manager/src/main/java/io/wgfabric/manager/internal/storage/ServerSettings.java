@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.storage;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param proxies the reverse proxies in front of this manager, or null for none
  * @param otlp the destination of the log export, or null for none
  */
+@RecordBuilder
 public record ServerSettings(
         String name,
         String advertise,
@@ -36,7 +38,8 @@ public record ServerSettings(
         @Nullable String replicationHost,
         @Nullable Integer flowLogMebibytes,
         @Nullable ReverseProxySettings proxies,
-        @Nullable OtlpSettings otlp) {
+        @Nullable OtlpSettings otlp)
+        implements ServerSettingsBuilder.With {
     public static final int DEFAULT_PORT = 7443;
     public static final int DEFAULT_REPLICATION_PORT = 7800;
     public static final int DEFAULT_WIREGUARD_PORT = 51820;
@@ -107,43 +110,11 @@ public record ServerSettings(
 
     /** Returns a copy that stores the encryption key for cluster secrets in the given file. */
     public ServerSettings withSealingKey(Path file) {
-        return new ServerSettings(
-                name,
-                advertise,
-                advertisedPort,
-                bind,
-                port,
-                replicationPort,
-                wireguardPort,
-                sparePort,
-                interfaceName,
-                tunnel,
-                file.toAbsolutePath().normalize().toString(),
-                tls,
-                replicationHost,
-                flowLogMebibytes,
-                proxies,
-                otlp);
+        return withSealingKey(file.toAbsolutePath().normalize().toString());
     }
 
     public ServerSettings withWireGuardPorts(int main, int spare) {
-        return new ServerSettings(
-                name,
-                advertise,
-                advertisedPort,
-                bind,
-                port,
-                replicationPort,
-                main,
-                spare,
-                interfaceName,
-                tunnel,
-                sealingKey,
-                tls,
-                replicationHost,
-                flowLogMebibytes,
-                proxies,
-                otlp);
+        return with().wireguardPort(main).sparePort(spare).build();
     }
 
     public long flowLogBytes() {
@@ -151,23 +122,7 @@ public record ServerSettings(
     }
 
     public ServerSettings withHttps(TlsSettings newTls, ReverseProxySettings newProxies) {
-        return new ServerSettings(
-                name,
-                advertise,
-                advertisedPort,
-                bind,
-                port,
-                replicationPort,
-                wireguardPort,
-                sparePort,
-                interfaceName,
-                tunnel,
-                sealingKey,
-                newTls,
-                replicationHost,
-                flowLogMebibytes,
-                newProxies,
-                otlp);
+        return with().tls(newTls).proxies(newProxies).build();
     }
 
     public ReverseProxySettings proxiesOrNone() {

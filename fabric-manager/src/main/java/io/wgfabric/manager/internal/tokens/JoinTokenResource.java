@@ -10,21 +10,21 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.manager.client.model.CreateTokenResponse;
-import io.wgfabric.manager.client.model.JoinedNode;
-import io.wgfabric.manager.client.model.TokenDetails;
+import io.wgfabric.api.tokens.TokenApi.IssuedToken;
+import io.wgfabric.api.tokens.TokenApi.JoinedNode;
+import io.wgfabric.api.tokens.TokenApi.TokenDetails;
+import io.wgfabric.api.tokens.TokenInfo;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.manager.internal.devices.QrImage;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
@@ -45,7 +45,6 @@ import org.jspecify.annotations.Nullable;
 public final class JoinTokenResource {
     private static final ApiParameter TOKEN_ID = path("id", TokenId.class, "ID of the token, not the token itself.");
 
-
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
@@ -55,29 +54,28 @@ public final class JoinTokenResource {
     }
 
     public List<ApiRoute> routes() {
-return List.of(
-route(POST, "/v1/tokens", this::create, OPERATOR, MANAGER)
+        return List.of(
+                route(POST, "/v1/tokens", this::create, OPERATOR, MANAGER)
                         .named(ApiTag.TOKENS, "createToken")
                         .describedAs("Creates a join token. The token itself is returned only once.")
                         .accepts(CreateTokenRequest.class)
-                        .returns(201, CreateTokenResponse.class),
-route(GET, "/v1/tokens", this::list, VIEWER, MANAGER)
+                        .returns(201, IssuedToken.class),
+                route(GET, "/v1/tokens", this::list, VIEWER, MANAGER)
                         .named(ApiTag.TOKENS, "listTokens")
                         .describedAs("Lists join tokens, ordered by ID, without their secrets.")
                         .returnsPage(TokenInfo.class),
-route(GET, "/v1/tokens/{id}", this::show, VIEWER, MANAGER)
+                route(GET, "/v1/tokens/{id}", this::show, VIEWER, MANAGER)
                         .named(ApiTag.TOKENS, "getToken")
                         .describedAs("Returns a join token without its secret, and the nodes that joined with it.")
                         .parameter(TOKEN_ID)
                         .returns(TokenDetails.class),
-route(DELETE, "/v1/tokens/{id}", this::revoke, OPERATOR, MANAGER)
+                route(DELETE, "/v1/tokens/{id}", this::revoke, OPERATOR, MANAGER)
                         .named(ApiTag.TOKENS, "revokeToken")
                         .describedAs("Revokes a join token, so that no more nodes can join with it.")
                         .parameter(TOKEN_ID)
                         .query("cascade", boolean.class, "Also quarantine the nodes that joined with the token.")
                         .returns(TokenInfo.class));
-}
-
+    }
 
     private void create(RestExchange exchange) {
         Actor actor = exchange.actor();
@@ -88,21 +86,20 @@ route(DELETE, "/v1/tokens/{id}", this::revoke, OPERATOR, MANAGER)
         CompletionStage<?> ready = NodeRole.DEVICE.text().equals(body.role())
                 ? context.devices().ensureGateways(false)
                 : CompletableFuture.completedStage(null);
-        CompletionStage<TokenIssuer.IssuedToken> issued =
+        CompletionStage<TokenIssuer.SignedToken> issued =
                 ready.thenCompose(ignored -> issuer.issue(actor, requestId, body));
         support.respondAsync(exchange, issued, 201, this::createdResponse);
     }
 
     /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
-    private CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
+    private IssuedToken createdResponse(TokenIssuer.SignedToken issued) {
         NodeRole role = NodeRole.parse(issued.token().role());
         if (role != NodeRole.DEVICE) {
-            return new CreateTokenResponse(
-                    issued.token(), issued.text(), TokenInfo.joinCommand(role, issued.text()), null);
+            return new IssuedToken(issued.token(), issued.text(), TokenInfo.joinCommand(role, issued.text()), null);
         }
         String link = context.webUiUrl() + "#join=" + issued.text();
         String qrCode = QrImage.of(link).map(QrImage::svg).orElse(null);
-        return new CreateTokenResponse(issued.token(), issued.text(), link, qrCode);
+        return new IssuedToken(issued.token(), issued.text(), link, qrCode);
     }
 
     private void list(RestExchange exchange) {
@@ -125,7 +122,7 @@ route(DELETE, "/v1/tokens/{id}", this::revoke, OPERATOR, MANAGER)
         support.respondAsync(exchange, revoked.exceptionallyCompose(failure -> {
             // An unknown token means 403 for a joining node, but 404 here.
             boolean unknown = failure instanceof CommandRejectedException rejected
-                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN;
+                    && rejected.rejection().reason() == ProblemType.TOKEN_UNKNOWN;
             return CompletableFuture.failedFuture(unknown ? notFound(id.text()) : failure);
         }));
     }
@@ -148,7 +145,7 @@ route(DELETE, "/v1/tokens/{id}", this::revoke, OPERATOR, MANAGER)
 
     private static ProblemDetailsException notFound(String id) {
         return new ProblemDetailsException(
-                404, CommandRejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
+                404, ProblemType.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
     }
 
     /** Returns this token's details, including the nodes that joined with it. They are in join order. */

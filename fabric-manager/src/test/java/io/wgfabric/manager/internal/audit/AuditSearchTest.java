@@ -3,14 +3,14 @@ package io.wgfabric.manager.internal.audit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.audit.AuditApi.AuditSearch;
+import io.wgfabric.api.audit.AuditEntryInfo;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
-import io.wgfabric.manager.client.model.AuditEntryInfo;
-import io.wgfabric.manager.client.model.AuditPage.AuditSearchResponse;
 import io.wgfabric.manager.internal.rest.ManagerTestBase;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Instant;
@@ -18,11 +18,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AuditSearchTest extends ManagerTestBase {
-    private AuditSearchResponse search(String query) throws Exception {
+    private AuditSearch search(String query) throws Exception {
         String body = manager.operatorClient()
                 .send("GET", "/v1/audit/search?" + query)
                 .body();
-        return Json.mapper().readValue(body, AuditSearchResponse.class);
+        return Json.mapper().readValue(body, AuditSearch.class);
     }
 
     private List<String> actions(String query) throws Exception {
@@ -36,7 +36,7 @@ class AuditSearchTest extends ManagerTestBase {
         manager.submit(new AdvertiseRoutes(node, List.of(Prefix.parse("192.168.7.0/24"))));
         manager.operatorClient().send("POST", "/v1/nodes/web-1/release");
         manager.submit(new RemoveNode(node, "Lost in transit"));
-        manager.submit(new RecordRejection("any", CommandRejection.Reason.NOT_ALLOWED, 3));
+        manager.submit(new RecordRejection("any", ProblemType.NOT_ALLOWED, 3));
         String operator = manager.view().operators().iterator().next().name();
 
         assertEquals(List.of("remove-node", "release-node", "advertise-routes", "join-node"), actions("subject=web-1"));
@@ -66,9 +66,9 @@ class AuditSearchTest extends ManagerTestBase {
         manager.join("web-1");
         manager.join("web-2");
         String query = "action=join-node&text=web&limit=1";
-        AuditSearchResponse first = search(query);
+        AuditSearch first = search(query);
         manager.join("web-3");
-        AuditSearchResponse second = search(query + "&before=" + first.next());
+        AuditSearch second = search(query + "&before=" + first.next());
 
         assertEquals("web-2", first.items().get(0).subjectName());
         assertEquals("web-1", second.items().get(0).subjectName());

@@ -10,14 +10,14 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.manager.internal.configs.IdleNodeUpdateScheduler.Deferral;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -48,7 +48,7 @@ class IdleNodeUpdateSchedulerTest {
         assertEquals(Optional.empty(), publishAt(0));
     }
 
-    private void put(int number, NodeRole role, int keyVersion, @Nullable Phase phase) {
+    private void put(int number, NodeRole role, int keyVersion, @Nullable KeyRotationPhase phase) {
         var keys = new NodePublicKeys(key(number, keyVersion), key(-number - 1, 0));
         NodeId id = NodeId.of(number);
         members.put(
@@ -108,16 +108,16 @@ class IdleNodeUpdateSchedulerTest {
     @Test
     void keyRotationReachesIdleNodesOnlyWhenTunnelsMove() {
         PublishedNetmap base = requireNonNull(published);
-        put(7, NodeRole.PEER, 0, Phase.REKEY_SPARE);
+        put(7, NodeRole.PEER, 0, KeyRotationPhase.REKEY_SPARE);
         Deferral deferral = publishAt(1).orElseThrow();
         assertEquals(11 * SECOND, deferral.untilNanos());
         assertTrue(deferral.appliesTo(NodeId.of(8), base));
         assertFalse(deferral.appliesTo(NodeId.of(7), base));
-        put(7, NodeRole.PEER, 0, Phase.MOVE_OUT);
+        put(7, NodeRole.PEER, 0, KeyRotationPhase.MOVE_OUT);
         assertEquals(Optional.empty(), publishAt(2));
-        put(7, NodeRole.PEER, 0, Phase.REKEY_MAIN);
+        put(7, NodeRole.PEER, 0, KeyRotationPhase.REKEY_MAIN);
         assertEquals(Optional.of(13 * SECOND), publishAt(3).map(Deferral::untilNanos));
-        put(7, NodeRole.PEER, 1, Phase.MOVE_BACK);
+        put(7, NodeRole.PEER, 1, KeyRotationPhase.MOVE_BACK);
         assertEquals(Optional.empty(), publishAt(4));
         put(7, NodeRole.PEER, 1, null);
         assertEquals(Optional.of(15 * SECOND), publishAt(5).map(Deferral::untilNanos));
@@ -130,7 +130,7 @@ class IdleNodeUpdateSchedulerTest {
         put(301, NodeRole.PEER, 0, null);
         assertTrue(publishAt(2).orElseThrow().appliesTo(NodeId.of(7), base));
 
-        put(7, NodeRole.PEER, 0, Phase.REKEY_SPARE);
+        put(7, NodeRole.PEER, 0, KeyRotationPhase.REKEY_SPARE);
         Deferral deferral = publishAt(3).orElseThrow();
 
         assertFalse(deferral.appliesTo(NodeId.of(7), base));

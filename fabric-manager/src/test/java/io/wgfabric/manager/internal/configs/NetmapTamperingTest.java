@@ -16,14 +16,14 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.manager.internal.server.CompromisedManagerProxy.StreamInterceptor;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.internal.server.CompromisedManagerProxy;
+import io.wgfabric.manager.internal.server.CompromisedManagerProxy.StreamInterceptor;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -178,8 +178,7 @@ class NetmapTamperingTest {
         JoinToken token = JoinToken.parseUnverified(TestCluster.issueToken(server, NodeRole.PEER, 1));
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
-        TestCluster.submit(
-                server, new JoinNode(token.id(), id, NodeRole.PEER, null, keys, endpoints, null));
+        TestCluster.submit(server, new JoinNode(token.id(), id, NodeRole.PEER, null, keys, endpoints, null));
         return keys.main();
     }
 
@@ -266,7 +265,7 @@ class NetmapTamperingTest {
     @Test
     void rejectsNetmapOfAnotherCluster() {
         byte[] key = SecretCipher.generateKey();
-        try (DefaultEmbeddedFabric otherCluster = DefaultEmbeddedFabric.open(
+        try (CoreServices otherCluster = CoreServices.open(
                 new InMemoryReplicatedLog(), TestCluster.pools(), Bytes.of(key), InstantSource.system())) {
             FabricStateView view = otherCluster.fabric().view();
             String foreign = ClusterKeyring.open(view, new SecretCipher(key))

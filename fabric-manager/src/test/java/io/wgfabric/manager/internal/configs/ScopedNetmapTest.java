@@ -6,19 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
@@ -55,6 +55,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -155,7 +156,7 @@ class ScopedNetmapTest extends ManagerTestBase {
                         () -> new AccessRule(randomSelectors(random, 2), randomSelectors(random, 3), null))
                 .limit(1 + random.nextInt(4))
                 .toList();
-        return new SetPolicy(new AccessPolicy(null, rules, null));
+        return new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, List.of()));
     }
 
     private List<PolicySelector> randomSelectors(Random random, int routedHosts) {
@@ -298,7 +299,7 @@ class ScopedNetmapTest extends ManagerTestBase {
                         List.of(PolicySelector.parse(selectors[2 * i + 1])),
                         null))
                 .toList();
-        manager.submit(new SetPolicy(new AccessPolicy(null, rules, null)));
+        manager.submit(new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, List.of())));
     }
 
     @Test
@@ -326,8 +327,7 @@ class ScopedNetmapTest extends ManagerTestBase {
         NodeId guest = NodeId.of(1);
         List.of(router, guest).forEach(manager::addPeer);
         setPolicy("tag:a", "tag:a");
-        manager.submit(new SetDnsUpstream(
-                new DnsUpstream("corp.example", List.of(Endpoint.parse("192.168.1.53:53")))));
+        manager.submit(new SetDnsUpstream(new DnsUpstream("corp.example", List.of(Endpoint.parse("192.168.1.53:53")))));
         assertNull(netmapOf(guest).netmap().hiddenRoutes());
 
         List<Prefix> routes = ROUTES.stream().map(Prefix::parse).toList();
@@ -351,7 +351,7 @@ class ScopedNetmapTest extends ManagerTestBase {
                 .toList();
         manager.submit(new AdvertiseRoutes(router, routes));
         manager.submit(new ApproveRoutes(router, routes));
-        manager.submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        manager.submit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(Topology.HUB)));
 
         setPolicy("role:peer", "internet");
         Netmap netmap = netmapOf(guest).netmap();

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.devices.DeviceConfig;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceConfig;
-import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -75,7 +75,15 @@ class WireGuardClientConfigWriterTest {
         Bytes psk = preshared ? Bytes.of(KEY.secretBytes()) : null;
         List<Prefix> routes = Stream.of(allowed.split(" ")).map(Prefix::parse).toList();
         DeviceConfig config = new DeviceConfig(
-                NodeId.of(1), new NodeName("phone"), addresses, "fabric.internal", gateways, psk, routes, null, false);
+                NodeId.of(1),
+                new NodeName("phone"),
+                addresses,
+                "fabric.internal",
+                gateways,
+                psk,
+                routes,
+                List.of(),
+                false);
         return new WireGuardClientConfigWriter(config, KEY).conf();
     }
 

@@ -5,14 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
+import io.wgfabric.client.internal.RestFabric;
+import io.wgfabric.client.internal.rest.HttpTransport;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
-import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.server.TestPeer;
@@ -76,7 +77,11 @@ class FlowHistoryFailoverTest {
                 .withSince(Instant.EPOCH)
                 .withAllowed(true);
         try (ControlPlaneClient client = cluster.operatorClient("m1")) {
-            return RestFabricClient.using(client.forManagers(api(server))).queryFlows(query).value().records().stream()
+            return RestFabric.forApplication(new HttpTransport(() -> client.forManagers(api(server))))
+                    .flows()
+                    .query(query)
+                    .records()
+                    .stream()
                     .mapToLong(FlowRecord::connections)
                     .sum();
         }

@@ -6,23 +6,23 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.ipam.IpamCommands.ReleaseAddress;
@@ -33,13 +33,13 @@ import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
-import io.wgfabric.manager.internal.rest.TestManager.JoinedNode;
 import io.wgfabric.manager.internal.rest.TestManager;
+import io.wgfabric.manager.internal.rest.TestManager.JoinedNode;
 import io.wgfabric.manager.internal.rest.TestResponse;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.wire.FlowReport;
 import io.wgfabric.protocol.internal.wire.FlowReport.Entry;
 import io.wgfabric.protocol.internal.wire.FlowReport.Host;
-import io.wgfabric.protocol.internal.wire.FlowReport;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -47,6 +47,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -108,8 +109,9 @@ class FlowResourceTest {
 
     @Test
     void recordsTheNodeAndRuleOfThatTime() throws Exception {
-        var rule = new AccessRule("sql", List.of(PolicySelector.parse("tag:web")), List.of(PolicySelector.ANY), null);
-        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), null), false));
+        var rule = new AccessRule(
+                "sql", List.of(PolicySelector.parse("tag:web")), List.of(PolicySelector.ANY), Optional.empty());
+        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of()), false));
         enable();
         Host client = host(web);
         manager.clock.advance(Duration.ofSeconds(20));
@@ -120,7 +122,9 @@ class FlowResourceTest {
         apply(new SetPolicy(null, false));
         apply(new RemoveNode(web.id(), "gone"));
         apply(new ReleaseAddress(client.address()));
-        JoinedNode successor = join("successor", CreateTokenRequest.builder().address(client.address()));
+        JoinedNode successor = join(
+                "successor",
+                CreateTokenRequest.builder().address(client.address().toString()));
         report(db, 10_000, entry(client, host(db), 1), entry(host(successor), host(db), 5));
 
         FlowRecord flow = only("from=web");
@@ -186,7 +190,7 @@ class FlowResourceTest {
         List<AccessRule> rules = Stream.of("internet", "203.0.113.0/24")
                 .map(to -> new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse(to)), null))
                 .toList();
-        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, null), false));
+        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, List.of()), false));
         enable();
         report(web, 0, entry(host(web), new Host(Address.parse("203.0.113.9"), null, null), 1));
 
@@ -265,7 +269,7 @@ class FlowResourceTest {
     void nodeCannotBlameANodeThatCannotReachIt() throws Exception {
         JoinedNode phone = join("phone", CreateTokenRequest.builder());
         var rule = new AccessRule(List.of(PolicySelector.parse("tag:web")), List.of(PolicySelector.ANY), null);
-        apply(new SetPolicy(new AccessPolicy(null, List.of(rule), null), false));
+        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of()), false));
         enable();
         var report = new FlowReport(
                 new RequestId("report"),

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.policy.FlowQuery;
-import io.wgfabric.api.policy.FlowRecord;
-import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.flows.FlowQuery;
+import io.wgfabric.api.flows.FlowRecord;
+import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;

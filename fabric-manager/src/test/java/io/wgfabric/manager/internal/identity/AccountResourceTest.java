@@ -14,7 +14,6 @@ import io.wgfabric.manager.internal.rest.TestIdentities;
 import io.wgfabric.manager.internal.rest.TestManager;
 import io.wgfabric.manager.internal.rest.TestResponse;
 import io.wgfabric.manager.internal.rest.TestRestClient;
-import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
 import java.time.Duration;
@@ -57,13 +56,13 @@ class AccountResourceTest extends ManagerTestBase {
     void approvalGivesOneTokenToTheNodeThatAsked() throws Exception {
         NodeSignIn signIn = identities.startNodeSignIn(null);
         assertEquals(
-                new UserMessages.NodeApproval(
+                new AccountMessages.NodeApproval(
                         new NodeName("laptop"), "Linux", "127.0.0.1", signIn.confirmationCode(), false),
                 Json.mapper()
                         .readValue(
                                 alice.send("POST", APPROVALS + "/preview", link(signIn))
                                         .body(),
-                                UserMessages.NodeApproval.class));
+                                AccountMessages.NodeApproval.class));
         assertFalse(poll(signIn).has("token"));
 
         assertStatus(204, alice.send("POST", APPROVALS, link(signIn)));

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Provenance;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.api.security.Provenance;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorRequest;
 import io.wgfabric.manager.internal.rest.ManagerTestBase;
 import io.wgfabric.manager.internal.rest.TestResponse;
 import io.wgfabric.manager.internal.rest.TestRestClient;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -85,7 +85,7 @@ class OperatorCredentialApiTest extends ManagerTestBase {
     void readsAreRecordedHourlyUntilTheCredentialExpires() throws Exception {
         manager.clock.freeze();
         OperatorCredential credential = OperatorCredential.generate();
-        var request = new ApiRequests.CreateOperatorRequest(
+        var request = new CreateOperatorRequest(
                 credential.id(), "monitor", "viewer", credential.hash(), null, null, 7_200L, null);
         assertStatus(201, manager.operatorClient().send("POST", "/v1/operators", request));
         TestRestClient monitor = manager.bearerClient(credential.reveal());

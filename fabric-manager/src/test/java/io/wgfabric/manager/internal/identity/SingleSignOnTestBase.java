@@ -12,7 +12,6 @@ import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.internal.rest.FakeIdentityProvider;
 import io.wgfabric.manager.internal.rest.TestManager;
 import io.wgfabric.manager.internal.rest.TestResponse;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.net.URI;
@@ -102,7 +101,7 @@ public abstract class SingleSignOnTestBase {
 
     /** Sets the provider through the API, with the given settings in place of the defaults. */
     TestResponse configure(Map<String, Object> overrides) throws Exception {
-        ObjectNode settings = Json.mapper().valueToTree(IdentityProviderSettings.of(provider.settings()));
+        ObjectNode settings = Json.mapper().valueToTree(ProviderSettingsMapper.toSettings(provider.settings()));
         overrides.forEach(settings::putPOJO);
         return manager.operatorClient()
                 .send("PUT", "/v1/identity-provider", Json.mapper().writeValueAsString(settings));

@@ -3,12 +3,12 @@ package io.wgfabric.manager.internal.identity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.manager.internal.rest.FakeIdentityProvider;
 import io.wgfabric.manager.internal.rest.TestManager;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import java.util.List;
 import java.util.Map;

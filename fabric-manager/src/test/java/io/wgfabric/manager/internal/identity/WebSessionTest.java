@@ -4,11 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
 import io.wgfabric.manager.internal.rest.ApiAuthorizationFixture;
@@ -19,14 +18,15 @@ import io.wgfabric.manager.internal.rest.SampleRequests;
 import io.wgfabric.manager.internal.rest.TestManager;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -251,7 +251,7 @@ class WebSessionTest extends ManagerTestBase {
                     403,
                     rejected.statusCode(),
                     List.of(headers).subList(2, headers.length).toString());
-            assertEquals(ApiProblemType.CROSS_SITE.slug(), slug(rejected));
+            assertEquals(ProblemType.CROSS_SITE.slug(), slug(rejected));
         }
         String[] crossSite = withCookie(cookie, "Sec-Fetch-Site", "cross-site");
         assertEquals(403, send("GET", "/v1/nodes", "", crossSite).statusCode());
@@ -271,7 +271,7 @@ class WebSessionTest extends ManagerTestBase {
                 NodeId node = ApiAuthorizationFixture.newNode(manager);
                 String path = parts[1].replaceAll("\\{[a-z]+}", node.text());
                 assertEquals(
-                        ApiProblemType.CROSS_SITE.slug(), slug(send(parts[0], path, "{}", withCookie(cookie))), route);
+                        ProblemType.CROSS_SITE.slug(), slug(send(parts[0], path, "{}", withCookie(cookie))), route);
                 writeRoutes++;
             }
         }

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.server.ClusterTestBase;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.manager.internal.rest.ManagerTestBase;
 import io.wgfabric.manager.internal.rest.TestManager;
@@ -59,7 +60,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
                 left,
                 List.of(
                         TunnelStatus.direct(right.id(), 12L),
-                        TunnelStatus.relayed(third.id(), right.id(), TunnelStatus.Transport.TLS)));
+                        TunnelStatus.relayed(third.id(), right.id(), RelayTransport.TLS)));
         manager.clock.advance(Duration.ofSeconds(3));
 
         JsonNode items = get("/v1/nodes/left/tunnels").path("items");

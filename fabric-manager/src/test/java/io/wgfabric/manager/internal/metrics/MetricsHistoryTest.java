@@ -2,7 +2,8 @@ package io.wgfabric.manager.internal.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.manager.internal.metrics.MetricsHistory.MetricsInterval;
+import io.wgfabric.api.cluster.ClusterApi.ManagerActivity;
+import io.wgfabric.api.cluster.ClusterApi.MetricsInterval;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.wgfabric.manager.internal.metrics;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.server.ClusterTestBase;

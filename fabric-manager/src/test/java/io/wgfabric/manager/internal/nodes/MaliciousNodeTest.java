@@ -6,19 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
@@ -105,7 +105,7 @@ class MaliciousNodeTest extends ManagerTestBase {
                     .join();
             assertTrue(
                     outcome instanceof CommandOutcome.Rejected rejected
-                            && rejected.rejection().reason() == CommandRejection.Reason.NOT_ALLOWED,
+                            && rejected.rejection().reason() == ProblemType.NOT_ALLOWED,
                     command.toString());
         }
         assertEquals(before.nodes(), manager.view().nodes());

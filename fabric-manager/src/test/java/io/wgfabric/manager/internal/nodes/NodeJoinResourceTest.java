@@ -10,16 +10,16 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.manager.internal.rest.ManagerTestBase;
 import io.wgfabric.manager.internal.rest.TestManager;
 import io.wgfabric.manager.internal.rest.TestResponse;
@@ -119,7 +119,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
     void tokenForANameWaitsForItUnlessTheHolderIsAlive() throws Exception {
         addService("orders");
         String token =
-                ephemeralToken(CreateTokenRequest.builder().tags("orders").name(new NodeName("web")));
+                ephemeralToken(CreateTokenRequest.builder().tags("orders").name("web"));
         assertEquals("web", joinedName(peerJoinRequest(token, "web")));
 
         var sibling = startJoin(token);
@@ -149,10 +149,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
         JsonNode announced =
                 client.send("POST", "/v1/heartbeat", announcement()).json();
-        JsonNode withdrawn = client.send(
-                        "POST",
-                        "/v1/heartbeat",
-                        announcement().toBuilder().services(null).build())
+        JsonNode withdrawn = client.send("POST", "/v1/heartbeat", announcement().withServices(null))
                 .json();
 
         assertEquals("PT6S", announced.path("lease").path("ttl").asString());
@@ -221,7 +218,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void retryReturnsSameNodeWithoutConsumingTokenAgain() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 5);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 5);
         JoinRequest request = request(token.text(), NodeRole.PEER);
 
         JoinResponse first = Json.mapper().readValue(postJoin(request).body(), JoinResponse.class);
@@ -233,7 +230,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void singleUseTokenAdmitsOneOfConcurrentJoins() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 1);
         ExecutorService clients = Executors.newFixedThreadPool(8);
         List<Future<TestResponse>> responses = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
@@ -259,7 +256,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
     @Test
     @Tag("slow")
     void excessRejectionsAreAggregatedAndRetriesStillSucceed() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 1);
         KeyPair keyPair = KeyPairs.generateP256();
         JoinRequest winner = TestManager.joinRequest(token.text(), NodeRole.PEER, null, keyPair);
         TestResponse admitted = postJoin(winner);
@@ -297,7 +294,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
                 .toList();
     }
 
-    private int useCount(TokenIssuer.IssuedToken token) {
+    private int useCount(TokenIssuer.SignedToken token) {
         return manager.view().token(token.token().id()).orElseThrow().used();
     }
 
@@ -345,7 +342,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void rejectsRevokedToken() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 1);
         manager.submit(new RevokeToken(token.token().id(), false));
 
         assertRejected("token-revoked", 403, request(token.text(), NodeRole.PEER));
@@ -353,7 +350,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void rejectsExhaustedToken() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 1);
         assertStatus(200, postJoin(request(token.text(), NodeRole.PEER)));
 
         assertRejected("token-used-up", 403, request(token.text(), NodeRole.PEER));

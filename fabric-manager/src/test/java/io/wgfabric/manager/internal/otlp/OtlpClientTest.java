@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.sun.net.httpserver.HttpServer;
-import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.manager.internal.otlp.OtlpClient.Receipt;
 import io.wgfabric.manager.internal.storage.OtlpSettings;
@@ -110,8 +110,7 @@ class OtlpClientTest {
     void exportContinuesWithoutACursorFile() throws Exception {
         Path cursor = Files.createFile(directory.resolve("file")).resolve("cursor");
         var status = new ExportStatus(InstantSource.system());
-        try (var embedded =
-                        DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system());
+        try (var embedded = CoreServices.inMemory(List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system());
                 var flows = FlowStore.attach(embedded.fabric(), directory.resolve("flows"), 1 << 20);
                 var exporter = new OtlpExporter(
                         new OtlpSettings(endpoint, null, null), cursor, embedded.fabric(), flows, status)) {

@@ -16,6 +16,7 @@ import io.wgfabric.manager.internal.rest.TestResponse;
 import io.wgfabric.manager.internal.rest.TestRestClient;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,9 +34,9 @@ class AccessPolicyResourceTest extends ManagerTestBase {
         TestRestClient admin = manager.operatorClient();
         assertEquals("[]", unfiltered(admin), "no node should be reported while no policy is set");
         manager.submit(new SetPolicy(new AccessPolicy(
-                null,
+                new TreeMap<>(),
                 List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.INTERNET), null)),
-                null)));
+                List.of())));
         assertTrue(unfiltered(admin).contains("nft is not installed"), unfiltered(admin));
         String metrics = admin.send("GET", "/metrics").body();
         assertTrue(metrics.contains("fabric_nodes_unfiltered 1.0"));
@@ -52,14 +53,14 @@ class AccessPolicyResourceTest extends ManagerTestBase {
         manager.joinPending("web-3");
         List<PolicySelector> all = List.of(PolicySelector.ANY);
         manager.submit(new SetPolicy(new AccessPolicy(
-                null,
+                new TreeMap<>(),
                 List.of(
                         new AccessRule(all, all, List.of(PortRange.parse("tcp/80"))),
                         new AccessRule(
                                 all,
                                 List.of(PolicySelector.ANY, PolicySelector.INTERNET),
                                 List.of(PortRange.parse("tcp/81")))),
-                null)));
+                List.of())));
 
         assertEquals("true: several rules together allow it", explain("web-2", "tcp/80-81"));
         assertEquals("true: ping is always allowed, because the cluster itself uses it", explain("web-2", "icmp"));
@@ -102,8 +103,8 @@ class AccessPolicyResourceTest extends ManagerTestBase {
     void statusHidesPolicyProblemsFromPeers() throws Exception {
         TestManager.JoinedNode peer = manager.join("web-1");
         List<PolicySelector> missing = List.of(PolicySelector.parse("node:payroll"));
-        manager.submit(
-                new SetPolicy(new AccessPolicy(null, List.of(new AccessRule(missing, missing, null)), null)));
+        manager.submit(new SetPolicy(
+                new AccessPolicy(new TreeMap<>(), List.of(new AccessRule(missing, missing, null)), List.of())));
 
         assertEquals(
                 "[\"node:payroll\"]",

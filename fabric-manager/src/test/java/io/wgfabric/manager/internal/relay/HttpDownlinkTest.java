@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import java.nio.ByteBuffer;

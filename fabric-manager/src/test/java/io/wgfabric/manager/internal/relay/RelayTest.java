@@ -12,11 +12,11 @@ import io.wgfabric.agent.internal.relay.RelayClient;
 import io.wgfabric.agent.internal.relay.RelayStatus.Transport;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -40,6 +40,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -165,7 +166,7 @@ class RelayTest extends ManagerTestBase {
     void spokesCannotReachEachOther() throws Exception {
         Client a = new Client("a", Transport.UDP);
         Client b = new Client("b", Transport.UDP);
-        manager.submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        manager.submit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(Topology.HUB)));
 
         a.send(b, "to b");
         b.sendAndAwait(b, "last");
@@ -179,7 +180,7 @@ class RelayTest extends ManagerTestBase {
         Client b = new Client("b", Transport.UDP);
         a.sendAndAwait(b, "visible");
         var rule = new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse("role:manager")), null);
-        manager.submit(new SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        manager.submit(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of())));
 
         a.send(b, "to b");
         b.sendAndAwait(b, "last");

@@ -45,7 +45,8 @@ class ConditionalUpdateTest extends ManagerTestBase {
                 TlsContexts.context(manager.trust()),
                 List.of("127.0.0.1:" + manager.port()),
                 manager.operator.reveal())) {
-            client.withIfMatch(etag).call("PUT", path, Json.mapper().readTree(body), String.class, requestId);
+            client.withHeaders(Map.of("If-Match", '"' + etag + '"'))
+                    .call("PUT", path, Json.mapper().readTree(body), String.class, requestId);
             return 200;
         } catch (ControlPlaneException e) {
             return e.status();

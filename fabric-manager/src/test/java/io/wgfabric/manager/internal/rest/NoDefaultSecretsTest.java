@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.core.internal.crypto.PassphraseCipher;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.nio.charset.StandardCharsets;

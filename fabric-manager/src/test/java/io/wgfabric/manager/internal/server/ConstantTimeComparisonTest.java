@@ -20,6 +20,7 @@ class ConstantTimeComparisonTest {
     private static final List<String> MODULES = List.of(
             "fabric-api",
             "fabric-protocol",
+            "fabric-client",
             "fabric-core",
             "fabric-jgroups",
             "fabric-agent",

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.codec.StateCodec;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,8 @@ package io.wgfabric.manager.internal.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.manager.internal.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.internal.storage.HostPort;
 import java.net.InetSocketAddress;

@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.keys.SealingKeyRotation;
 import io.wgfabric.manager.internal.storage.DataDirectory;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.manager.internal.rest.ManagerTestBase;
 import io.wgfabric.manager.internal.rest.TestResponse;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -47,14 +47,14 @@ class JoinTokenSecurityTest extends ManagerTestBase {
         return postJoin(peerJoinRequest(token, null));
     }
 
-    private Token currentState(TokenIssuer.IssuedToken token) {
+    private Token currentState(TokenIssuer.SignedToken token) {
         return manager.view().token(token.token().id()).orElseThrow();
     }
 
     // Netmaker: an expired token with remaining uses was treated as valid.
     @Test
     void rejectsExpiredTokenWithRemainingUses() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 100);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 100);
         assertStatus(200, join(token.text()));
         manager.clock.advance(Duration.ofHours(2));
 
@@ -65,7 +65,7 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     // headscale #158: deleting a node made its key usable again.
     @Test
     void removingNodeDoesNotRestoreTokenUse() throws Exception {
-        TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
+        TokenIssuer.SignedToken token = manager.issueToken(NodeRole.PEER, 1);
         JoinRequest first = peerJoinRequest(token.text(), null);
         JoinResponse joined = Json.mapper().readValue(postJoin(first).body(), JoinResponse.class);
         NodeId node = joined.node().id();
@@ -82,8 +82,8 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     void tokenUseIsAllOrNothing() throws Exception {
         Address address = Address.parse("10.0.3.3");
         TreeSet<String> tags = new TreeSet<>(List.of("core", "eu"));
-        TokenIssuer.IssuedToken token = manager.issueToken(new CreateTokenRequest(
-                "peer", null, 1, List.copyOf(tags), address, false, null, null, null, null, null, null, null));
+        TokenIssuer.SignedToken token = manager.issueToken(new CreateTokenRequest(
+                "peer", null, 1, List.copyOf(tags), address, false, null, null, null, null, null, null, null, null));
         manager.join("taken");
         assertProblem("name-taken", postJoin(peerJoinRequest(token.text(), "taken")));
         assertEquals(0, currentState(token).used());

@@ -4,9 +4,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
@@ -15,6 +14,7 @@ import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpClient.Version;
@@ -67,8 +67,7 @@ public final class ApiAuthorizationFixture implements AutoCloseable {
         clients.put("removed", admin.clientFor(removed));
         clients.put("other", admin.clientFor(other));
         OperatorCredential backup = OperatorCredential.generate();
-        admin.submit(
-                new CreateOperator(new Operator(backup.id(), "backup", OperatorRole.BACKUP, backup.hash())));
+        admin.submit(new CreateOperator(new Operator(backup.id(), "backup", OperatorRole.BACKUP, backup.hash())));
         clients.put("backup", admin.bearerClient(backup.reveal()));
         clients.put("viewer", viewer.operatorClient());
         clients.put("operator", operator.operatorClient());
@@ -141,8 +140,8 @@ public final class ApiAuthorizationFixture implements AutoCloseable {
     static NodeId newNode(TestManager manager, TokenId token) {
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeName name = new NodeName("n" + id.text());
-        manager.submit(new JoinNode(
-                token, id, NodeRole.PEER, name, TestManager.newKeys(), TestManager.endpoints(), null));
+        manager.submit(
+                new JoinNode(token, id, NodeRole.PEER, name, TestManager.newKeys(), TestManager.endpoints(), null));
         return id;
     }
 

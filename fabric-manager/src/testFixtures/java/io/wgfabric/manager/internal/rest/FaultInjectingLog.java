@@ -1,13 +1,14 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -19,13 +20,14 @@ public final class FaultInjectingLog implements ReplicatedLog {
     private volatile UnaryOperator<RaftMemberStatus> statusOverride = UnaryOperator.identity();
     private volatile @Nullable ReplicatedStateMachine replica;
     private volatile @Nullable ReplicatedLogException failure;
+    private final AtomicBoolean losesNextOutcome = new AtomicBoolean();
     private final AtomicInteger rejectionCount = new AtomicInteger();
 
     public FaultInjectingLog(ReplicatedLog delegate) {
         this.delegate = delegate;
     }
 
-    void overrideStatus(UnaryOperator<RaftMemberStatus> override) {
+    public void overrideStatus(UnaryOperator<RaftMemberStatus> override) {
         statusOverride = override;
     }
 
@@ -56,6 +58,11 @@ public final class FaultInjectingLog implements ReplicatedLog {
     public void loseQuorum(String message) {
         loseLeader();
         failure = ReplicatedLogException.majorityUnreachable(message);
+    }
+
+    /** Commits the next command, but reports its outcome as unknown, as in a change of the leader. */
+    public void loseNextOutcome() {
+        losesNextOutcome.set(true);
     }
 
     public void restoreQuorum() {
@@ -93,6 +100,11 @@ public final class FaultInjectingLog implements ReplicatedLog {
     @Override
     public CompletionStage<byte[]> append(byte[] command, Duration timeout) {
         CompletionStage<byte[]> failed = injectedFailure();
+        if (failed == null && losesNextOutcome.getAndSet(false)) {
+            return delegate.append(command, timeout)
+                    .thenCompose(outcome -> CompletableFuture.failedFuture(new ReplicatedLogException(
+                            ReplicatedLogException.Outcome.UNKNOWN, "the leader has changed")));
+        }
         return failed == null ? delegate.append(command, timeout) : failed;
     }
 

@@ -1,22 +1,22 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.requests.AddDeviceRequest;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.AddDeviceRequest;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.core.internal.devices.DeviceService;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
@@ -150,7 +150,7 @@ public final class SampleRequests {
     /** Configures both the given node and the manager as gateways for agentless devices. */
     private static void makeGateway(NodeId node, TestManager manager) {
         List<String> gateways = List.of(node.text(), manager.context.self().text());
-        SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null, null);
+        GatewayChange request = new GatewayChange(gateways, null, null, null, null);
         DeviceService devices = manager.context.devices();
         devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
@@ -252,6 +252,9 @@ public final class SampleRequests {
         }
         if (path.equals("/v1/sign-in/device") || path.equals("/v1/join/sign-in")) {
             manager.identities().configure();
+        }
+        if (path.contains("{tenant}")) {
+            return path.replace("{tenant}", "acme");
         }
         if (path.contains("{user}")) {
             return path.replace("{user}", newUser(manager));

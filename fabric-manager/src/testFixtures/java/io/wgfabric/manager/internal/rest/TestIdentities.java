@@ -2,15 +2,15 @@ package io.wgfabric.manager.internal.rest;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.identity.EnrollmentService;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
@@ -99,10 +99,7 @@ public final class TestIdentities {
         TokenId token = TokenId.of(ThreadLocalRandom.current().nextLong());
         manager.context
                 .fabric()
-                .submit(
-                        account.actor(),
-                        TestCluster.newRequestId(),
-                        new EnrollNode(token, NodeRole.PEER))
+                .submit(account.actor(), TestCluster.newRequestId(), new EnrollNode(token, NodeRole.PEER))
                 .toCompletableFuture()
                 .join()
                 .orThrow();

@@ -2,29 +2,27 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.configs.NetmapPublisher;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
-import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.devices.DeviceService;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.keys.SealingKeyRotation;
@@ -36,7 +34,8 @@ import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.CoreServices;
+import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.manager.internal.identity.CredentialUseTracker;
@@ -55,6 +54,7 @@ import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
@@ -91,7 +91,7 @@ public final class TestManager implements AutoCloseable {
 
     public final AdjustableClock clock = new AdjustableClock();
     private final Instant startedAt = clock.instant();
-    final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
+    public final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
 
     /** Created only if a test turns flow logs on. */
     public final Path flowDirectory = Path.of(System.getProperty("java.io.tmpdir"), "flows-" + UUID.randomUUID());
@@ -141,7 +141,7 @@ public final class TestManager implements AutoCloseable {
                 fabric,
                 keyring,
                 admission,
-                new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission),
+                new CoreServices(fabric, keyring, netmaps, rejections, admission),
                 new SealingKeyRotation(fabric, currentKey),
                 new SigningKeyRotation(fabric, keyring, currentKey, clock),
                 new PresharedKeyIssuer(fabric, currentKey),
@@ -188,7 +188,7 @@ public final class TestManager implements AutoCloseable {
         return new TestManager(role, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
-    static TestManager start(Duration stallTimeout) {
+    public static TestManager start(Duration stallTimeout) {
         return new TestManager(OperatorRole.ADMIN, stallTimeout, UNLIMITED);
     }
 
@@ -197,11 +197,11 @@ public final class TestManager implements AutoCloseable {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
     }
 
-    static TestManager start(ManagerHttpServer frontend) {
+    public static TestManager start(ManagerHttpServer frontend) {
         return start(frontend, TestCluster.settings("m1"));
     }
 
-    static TestManager start(ManagerHttpServer frontend, ServerSettings settings) {
+    public static TestManager start(ManagerHttpServer frontend, ServerSettings settings) {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend, settings);
     }
 
@@ -248,7 +248,7 @@ public final class TestManager implements AutoCloseable {
     }
 
     /** Returns the number of requests that failed with an internal error, according to the metrics. */
-    String internalErrorCount() throws IOException, InterruptedException {
+    public String internalErrorCount() throws IOException, InterruptedException {
         String internal = operatorClient()
                 .send("GET", "/metrics")
                 .body()
@@ -296,11 +296,11 @@ public final class TestManager implements AutoCloseable {
                 .orThrow();
     }
 
-    public TokenIssuer.IssuedToken issueToken(NodeRole role, int uses) {
+    public TokenIssuer.SignedToken issueToken(NodeRole role, int uses) {
         return issueToken(CreateTokenRequest.of(role, Duration.ofHours(1), uses));
     }
 
-    public TokenIssuer.IssuedToken issueToken(CreateTokenRequest request) {
+    public TokenIssuer.SignedToken issueToken(CreateTokenRequest request) {
         return context.api()
                 .tokens()
                 .issue(Actor.system("test"), TestCluster.newRequestId(), request)
@@ -366,7 +366,8 @@ public final class TestManager implements AutoCloseable {
         return join(name, NodeRole.PEER, token.json().path("token").asString());
     }
 
-    public JoinedNode join(@Nullable String name, NodeRole role, String token) throws IOException, InterruptedException {
+    public JoinedNode join(@Nullable String name, NodeRole role, String token)
+            throws IOException, InterruptedException {
         KeyPair keyPair = KeyPairs.generateP256();
         TestResponse response = anonymousClient().send("POST", "/v1/join", joinRequest(token, role, name, keyPair));
         if (response.status() != 200) {
@@ -382,7 +383,7 @@ public final class TestManager implements AutoCloseable {
                 joinResponse.node().id(), joinResponse.node().name().text(), keyPair, tls, joinResponse);
     }
 
-    SSLContext tlsWithTrust(JoinedNode node, ClusterTrustManager trust) {
+    public SSLContext tlsWithTrust(JoinedNode node, ClusterTrustManager trust) {
         return TlsContexts.context(
                 node.keyPair().getPrivate(),
                 Certificates.decode(node.joinResponse().certificate()),

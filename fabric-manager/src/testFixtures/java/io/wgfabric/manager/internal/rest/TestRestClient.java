@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import javax.net.ssl.SSLContext;
@@ -84,7 +84,8 @@ public final class TestRestClient {
         }
     }
 
-    TestResponse getWithVersion(HttpClient.Version version, String path) throws IOException, InterruptedException {
+    public TestResponse getWithVersion(HttpClient.Version version, String path)
+            throws IOException, InterruptedException {
         return execute(request(path).version(version).build());
     }
 

@@ -47,7 +47,7 @@ public abstract class ClusterTestBase {
     }
 
     /** Asserts that the action throws an exception whose message contains the text, and returns the message. */
-    static String assertFailure(Class<? extends Exception> type, String text, Executable action) {
+    protected static String assertFailure(Class<? extends Exception> type, String text, Executable action) {
         String message = String.valueOf(assertThrows(type, action).getMessage());
         assertTrue(message.contains(text), message);
         return message;

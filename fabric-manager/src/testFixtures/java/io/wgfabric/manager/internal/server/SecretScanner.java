@@ -61,7 +61,7 @@ public final class SecretScanner {
     /**
      * Adds a private key to the secrets to search for. The search uses its raw scalar, which every encoding contains.
      */
-    void registerPrivateKey(String name, byte[] pkcs8) {
+    public void registerPrivateKey(String name, byte[] pkcs8) {
         byte[] scalar = pkcs8.length == ED25519_PKCS8_BYTES
                 ? pkcs8
                 : ((ECPrivateKey) KeyPairs.decodePrivate("EC", pkcs8)).getS().toByteArray();
@@ -69,7 +69,7 @@ public final class SecretScanner {
     }
 
     /** Adds a cluster secret to the values to scan for. It is a private key or a secret from which PSKs are derived. */
-    void registerClusterSecret(String name, byte[] secret) {
+    public void registerClusterSecret(String name, byte[] secret) {
         if (secret.length == PSK_SECRET_BYTES) {
             register(name, secret);
         } else {
@@ -78,11 +78,11 @@ public final class SecretScanner {
     }
 
     /** Registers the secret part of an operator credential as a secret to search for. */
-    void registerCredential(String name, String credential) {
+    public void registerCredential(String name, String credential) {
         register(name, Base64.getUrlDecoder().decode(credential.substring(credential.lastIndexOf('.') + 1)));
     }
 
-    Set<String> names() {
+    public Set<String> names() {
         return new TreeSet<>(encodings.keySet());
     }
 

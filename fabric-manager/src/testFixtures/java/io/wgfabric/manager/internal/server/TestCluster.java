@@ -1,11 +1,11 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
@@ -128,7 +128,7 @@ public final class TestCluster implements AutoCloseable {
         return init(name, environment(ReplicatedLogFactory::overTcp, clock));
     }
 
-    ManagerServer init(String name, ManagerDependencies environment) throws IOException {
+    public ManagerServer init(String name, ManagerDependencies environment) throws IOException {
         return track(ManagerServer.init(dataDirectory(name), settings(name), pools(), environment));
     }
 
@@ -170,7 +170,7 @@ public final class TestCluster implements AutoCloseable {
         return run(name, environment());
     }
 
-    ManagerServer run(String name, ManagerDependencies environment) throws IOException {
+    public ManagerServer run(String name, ManagerDependencies environment) throws IOException {
         return track(ManagerServer.run(dataDirectory(name), ManagerServer.settings(dataDirectory(name)), environment));
     }
 

@@ -103,7 +103,7 @@ public final class TestPeer {
         return withRetry(() -> client.call(method, path, body, responseType, requestId));
     }
 
-    static <T> T withRetry(Callable<T> call) {
+    public static <T> T withRetry(Callable<T> call) {
         return await().atMost(Duration.ofMinutes(2))
                 .ignoreExceptionsMatching(e -> e instanceof ControlPlaneException error && !error.isRejection())
                 .until(call, Objects::nonNull);
@@ -116,7 +116,8 @@ public final class TestPeer {
     }
 
     /** Returns a copy of a netmap with the given version (epoch and revision), signed with the cluster's key. */
-    public static String signNetmap(ManagerServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
+    public static String signNetmap(
+            ManagerServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
         return ClusterKeyring.open(server.fabric().view(), new SecretCipher(sealingKey))
                 .signer()
                 .sign(new Netmap(

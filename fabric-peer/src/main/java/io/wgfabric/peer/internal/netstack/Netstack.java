@@ -1,15 +1,15 @@
 package io.wgfabric.peer.internal.netstack;
 
-import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.agent.internal.flows.FlowRecorder;
+import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.udp.EndpointCodec;
 import java.io.Closeable;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;

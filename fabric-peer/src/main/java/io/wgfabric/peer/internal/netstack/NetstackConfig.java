@@ -1,5 +1,6 @@
 package io.wgfabric.peer.internal.netstack;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param listeners the TCP ports whose connections wait to be accepted
  * @param servers the TCP ports whose connections go to a Unix socket, with its path
  */
+@RecordBuilder
 public record NetstackConfig(
         List<Integer> slots,
         int mtu,
@@ -29,7 +31,8 @@ public record NetstackConfig(
         List<SharedPort> sharedPorts,
         Set<Integer> listeners,
         Map<Integer, String> servers,
-        Access access) {
+        Access access)
+        implements NetstackConfigBuilder.With {
     private static final Prefix UNKNOWN_OWNER = Prefix.parse("::/0");
 
     static final NetstackConfig EMPTY = new NetstackConfig(
@@ -81,15 +84,15 @@ public record NetstackConfig(
 
     public NetstackConfig withLinks(
             List<Integer> newSlots, int newMtu, List<Address> newAddresses, List<Route> newRoutes) {
-        return new NetstackConfig(newSlots, newMtu, newAddresses, newRoutes, sharedPorts, listeners, servers, access);
+        return with().slots(newSlots)
+                .mtu(newMtu)
+                .addresses(newAddresses)
+                .routes(newRoutes)
+                .build();
     }
 
     public NetstackConfig withoutLinks() {
         return withLinks(List.of(), mtu, List.of(), List.of());
-    }
-
-    public NetstackConfig withSharedPorts(List<SharedPort> ports) {
-        return new NetstackConfig(slots, mtu, addresses, routes, ports, listeners, servers, access);
     }
 
     public NetstackConfig withListener(int port) {
@@ -113,12 +116,9 @@ public record NetstackConfig(
     }
 
     NetstackConfig withPorts(Set<Integer> newListeners, Map<Integer, String> newServers) {
-        return new NetstackConfig(
-                slots, mtu, addresses, routes, sharedPorts, Set.copyOf(newListeners), Map.copyOf(newServers), access);
-    }
-
-    public NetstackConfig withAccess(Access newAccess) {
-        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, listeners, servers, newAccess);
+        return with().listeners(Set.copyOf(newListeners))
+                .servers(Map.copyOf(newServers))
+                .build();
     }
 
     public boolean hasRouteTo(Address address) {

@@ -2,8 +2,8 @@ package io.wgfabric.peer.internal.netstack;
 
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

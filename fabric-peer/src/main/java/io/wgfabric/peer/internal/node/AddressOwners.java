@@ -1,8 +1,8 @@
 package io.wgfabric.peer.internal.node;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;

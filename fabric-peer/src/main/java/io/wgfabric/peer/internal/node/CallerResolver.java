@@ -1,8 +1,8 @@
 package io.wgfabric.peer.internal.node;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.wire.CallerResponse.CallingNode;
 import java.time.Instant;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.wgfabric.peer.internal.proxy;
 
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 
 /** Blocking work on sockets. A failure affects only those sockets, so it is merely logged. */
 interface SocketTask {

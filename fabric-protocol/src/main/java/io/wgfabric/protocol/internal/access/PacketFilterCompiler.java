@@ -2,8 +2,8 @@ package io.wgfabric.protocol.internal.access;
 
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -62,10 +62,10 @@ public final class PacketFilterCompiler {
             List<Prefix> networks = subnetRoutes.isEmpty() ? List.of() : matchingSubnets(rule.to(), subnetRoutes);
             if ((targetsNode || !networks.isEmpty()) && !sources(i).isEmpty()) {
                 if (targetsNode) {
-                    filter.add(new FilterRule(sources(i), null, rule.ports()));
+                    filter.add(new FilterRule(sources(i), null, rule.ports().orElse(null)));
                 }
                 if (!networks.isEmpty()) {
-                    filter.add(new FilterRule(sources(i), networks, rule.ports()));
+                    filter.add(new FilterRule(sources(i), networks, rule.ports().orElse(null)));
                 }
             }
         }
@@ -83,7 +83,8 @@ public final class PacketFilterCompiler {
                 from.addAll(node.prefixes());
             }
             if (!from.isEmpty() && !destinations(i).isEmpty()) {
-                filter.add(new FilterRule(List.copyOf(from), destinations(i), rule.ports()));
+                filter.add(new FilterRule(
+                        List.copyOf(from), destinations(i), rule.ports().orElse(null)));
             }
         }
         return filter;
@@ -109,7 +110,7 @@ public final class PacketFilterCompiler {
             List<Prefix> targets = new ArrayList<>(matchingSubnets(rule.to(), subnetRoutes));
             targets.addAll(addressesOf(rule.to()));
             if (!targets.isEmpty() && !sources(i).isEmpty()) {
-                filter.add(new FilterRule(sources(i), targets, rule.ports()));
+                filter.add(new FilterRule(sources(i), targets, rule.ports().orElse(null)));
             }
         }
         return filter;

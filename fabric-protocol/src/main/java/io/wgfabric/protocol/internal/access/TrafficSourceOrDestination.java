@@ -2,11 +2,11 @@ package io.wgfabric.protocol.internal.access;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.policy.FlowRecord;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.policy.PolicySelector;
 import java.util.List;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.client;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -43,9 +43,9 @@ public final class Backoff {
     /** Like {@link #next(ControlPlaneException)}, for a request that all nodes of the cluster may be retrying. */
     public Duration next(ControlPlaneException failure, Lease lease) {
         Duration jitter;
-        if (failure.is(ApiProblemType.OVERLOADED)) {
+        if (failure.is(ProblemType.OVERLOADED)) {
             jitter = nextWithin(MAX_CEILING.multipliedBy(2), max(MAX_DELAY, lease.spread()));
-        } else if (failure.is(ApiProblemType.NODE_QUARANTINED) || failure.is(ApiProblemType.NODE_EXPIRED)) {
+        } else if (failure.is(ProblemType.NODE_QUARANTINED) || failure.is(ProblemType.NODE_EXPIRED)) {
             jitter = nextUpTo(MAX_DELAY);
         } else {
             jitter = next(lease);

@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.client;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -11,11 +11,11 @@ import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodySubscribers;
-import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -45,10 +46,10 @@ public final class ControlPlaneClient implements AutoCloseable {
     private static final Duration SLOW_MODE_DURATION = Duration.ofSeconds(30);
 
     /** How long to wait for a manager's response. Longer than a manager waits for the cluster to commit. */
-    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(12);
+    public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(12);
 
     /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
-    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
+    public static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
     private static final Duration LONG_RETRY_TIMEOUT = Duration.ofSeconds(90);
 
@@ -57,6 +58,9 @@ public final class ControlPlaneClient implements AutoCloseable {
      * values.
      */
     public static final String MANAGERS_HEADER = "Fabric-Managers";
+
+    /** The request header whose value {@code true} makes a read fail instead of returning a stale response. */
+    public static final String LINEARIZABLE_HEADER = "Fabric-Linearizable";
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
@@ -69,7 +73,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     private volatile @Nullable Long slowSince;
 
     private final @Nullable String bearer;
-    private final @Nullable String ifMatch;
+    private final Map<String, String> headers;
     private volatile String advertisedManagers = "";
     private volatile Lease lease = Lease.INITIAL;
 
@@ -94,20 +98,20 @@ public final class ControlPlaneClient implements AutoCloseable {
     }
 
     public ControlPlaneClient(HttpClientPool clients, List<String> managers, @Nullable String bearer) {
-        this(clients, new ManagerAddressList(managers), bearer, null);
+        this(clients, new ManagerAddressList(managers), bearer, Map.of());
     }
 
     private ControlPlaneClient(
-            HttpClientPool clients, ManagerAddressList managers, @Nullable String bearer, @Nullable String ifMatch) {
+            HttpClientPool clients, ManagerAddressList managers, @Nullable String bearer, Map<String, String> headers) {
         this.clients = clients;
         this.managers = managers;
         this.bearer = bearer;
-        this.ifMatch = ifMatch;
+        this.headers = headers;
     }
 
-    /** Returns a client whose requests carry an {@code If-Match} header. It shares this client's connections. */
-    public ControlPlaneClient withIfMatch(String entityTag) {
-        return new ControlPlaneClient(clients, managers, bearer, entityTag);
+    /** Returns a client whose requests carry additional headers. It shares this client's connections. */
+    public ControlPlaneClient withHeaders(Map<String, String> additional) {
+        return new ControlPlaneClient(clients, managers, bearer, additional);
     }
 
     /** Shorthand for {@link #forManagers(List)} with one address. The current certificate is still used. */
@@ -241,6 +245,7 @@ public final class ControlPlaneClient implements AutoCloseable {
         long deadline = System.nanoTime() + retryTimeout.toNanos();
         Backoff backoff = new Backoff();
         ControlPlaneException unresolved = null;
+        ControlPlaneException inDoubt = null;
         boolean longRetry = retryTimeout.equals(LONG_RETRY_TIMEOUT);
         boolean longTimeout = isSlow();
         while (true) {
@@ -256,20 +261,21 @@ public final class ControlPlaneClient implements AutoCloseable {
                     return result;
                 } catch (ControlPlaneException e) {
                     if (e.isRejection()) {
-                        throw e;
+                        throw inDoubt != null && e.mayFollowFromEarlierAttempt(method) ? inDoubt : e;
                     }
+                    inDoubt = e.isInDoubt() ? e : inDoubt;
                     // A manager reports no quorum only after waiting out an election, so retrying is pointless unless
                     // another manager responds differently.
-                    giveUp &= e.status() == ControlPlaneException.UNREACHABLE || e.is(ApiProblemType.NO_MAJORITY);
+                    giveUp &= e.status() == ControlPlaneException.UNREACHABLE || e.is(ProblemType.NO_MAJORITY);
                     boolean delivered = e.status() != ControlPlaneException.UNREACHABLE
                             || (longRetry
                                     && (e.slug().equals(ControlPlaneException.NO_RESPONSE)
-                                            || e.is(ApiProblemType.OVERLOADED)));
+                                            || e.is(ProblemType.OVERLOADED)));
                     unresolved = e.hadNoEffect() ? unresolved : e;
                     retryable = delivered ? e : retryable;
                     unreachable = e.after(unreachable);
                     canWaitLonger |= recordFailure(client, e);
-                    if (longRetry && e.isConnectFailure() && e.is(ApiProblemType.OVERLOADED)) {
+                    if (longRetry && e.isConnectFailure() && e.is(ProblemType.OVERLOADED)) {
                         // The other managers are probably as busy, so the next one is tried only after the backoff.
                         managers.demote(manager);
                         break;
@@ -365,14 +371,14 @@ public final class ControlPlaneClient implements AutoCloseable {
                     if (e.isRejection()) {
                         throw recordStreamFailure(e);
                     }
-                    if (e.isConnectFailure() && e.is(ApiProblemType.OVERLOADED)) {
+                    if (e.isConnectFailure() && e.is(ProblemType.OVERLOADED)) {
                         managers.demote(manager);
                         wasShed = true;
                     }
                     boolean keepsReported = reported != null
                             && (reported.status() != ControlPlaneException.UNREACHABLE
-                                    || reported.is(ApiProblemType.OVERLOADED));
-                    reported = keepsReported && !e.is(ApiProblemType.OVERLOADED) ? reported : e.after(reported);
+                                    || reported.is(ProblemType.OVERLOADED));
+                    reported = keepsReported && !e.is(ProblemType.OVERLOADED) ? reported : e.after(reported);
                     canWaitLonger |= recordFailure(client, e);
                 }
             }
@@ -410,9 +416,7 @@ public final class ControlPlaneClient implements AutoCloseable {
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("https://" + manager + path))
                 .header("Idempotency-Key", requestId)
                 .header(Heartbeat.INSTANCE_HEADER, PROCESS_ID);
-        if (ifMatch != null) {
-            builder.header("If-Match", '"' + ifMatch + '"');
-        }
+        headers.forEach(builder::header);
         return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 
@@ -481,7 +485,7 @@ public final class ControlPlaneClient implements AutoCloseable {
         }
     }
 
-    private static ControlPlaneException interrupted(InterruptedException e) {
+    public static ControlPlaneException interrupted(InterruptedException e) {
         Thread.currentThread().interrupt();
         return new ControlPlaneException(
                 ControlPlaneException.UNREACHABLE, "interrupted", "interrupted while waiting for a manager", e);

@@ -1,10 +1,9 @@
 package io.wgfabric.protocol.internal.client;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import java.io.EOFException;
@@ -14,8 +13,10 @@ import java.net.SocketException;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -30,6 +31,7 @@ import tools.jackson.databind.JsonNode;
 public final class ControlPlaneException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    private static final int NOT_FOUND = 404;
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int SERVICE_UNAVAILABLE = 503;
 
@@ -91,6 +93,11 @@ public final class ControlPlaneException extends RuntimeException {
         this.request = null;
     }
 
+    /** Creates an exception from a problem document of the manager in this process. */
+    public static ControlPlaneException fromResponse(int status, byte[] body) {
+        return fromResponse("in this process", status, HttpHeaders.of(Map.of(), (name, value) -> true), body);
+    }
+
     /** Creates an exception from an error response, whose body may be an RFC 9457 problem document. */
     static ControlPlaneException fromResponse(String manager, int status, HttpHeaders headers, byte[] body) {
         String slug = "http-" + status;
@@ -132,7 +139,7 @@ public final class ControlPlaneException extends RuntimeException {
         }
         if (OVERLOAD_ALERT.matcher(rootMessage(e)).find()) {
             String message = "manager " + manager + " is overloaded with new connections; try again later";
-            return new ControlPlaneException(UNREACHABLE, ApiProblemType.OVERLOADED.slug(), message, e);
+            return new ControlPlaneException(UNREACHABLE, ProblemType.OVERLOADED.slug(), message, e);
         }
         String wrongServer = explainWrongServer(e);
         if (wrongServer != null) {
@@ -239,12 +246,16 @@ public final class ControlPlaneException extends RuntimeException {
         return slug;
     }
 
-    public boolean is(ApiProblemType type) {
+    public boolean is(ProblemType type) {
         return slug.equals(type.slug());
     }
 
-    public boolean is(CommandRejection.Reason reason) {
-        return slug.equals(reason.slug());
+    /** Returns the type that the manager has reported, or the closest one if it is unknown or no manager responded. */
+    public ProblemType problemType() {
+        ProblemType closest = isRejection()
+                ? ProblemType.INVALID
+                : hadNoEffect() && !slug.equals("interrupted") ? ProblemType.UNAVAILABLE : ProblemType.OUTCOME_UNKNOWN;
+        return Stream.of(ProblemType.values()).filter(this::is).findFirst().orElse(closest);
     }
 
     /** The error type for a request that got no response. The request was sent, so it may have been applied. */
@@ -255,8 +266,21 @@ public final class ControlPlaneException extends RuntimeException {
         return isRejection() || status == TOO_MANY_REQUESTS || isConnectFailure();
     }
 
+    /** Returns whether a manager may have applied the request, although it has not confirmed that. */
+    public boolean isInDoubt() {
+        return is(ProblemType.OUTCOME_UNKNOWN) || slug.equals(NO_RESPONSE);
+    }
+
+    /**
+     * Returns whether this failure of a retry may be the effect of an earlier attempt, which has renamed or removed the
+     * object that the request names.
+     */
+    public boolean mayFollowFromEarlierAttempt(String method) {
+        return status == NOT_FOUND && !method.equals("GET");
+    }
+
     boolean isThrottled() {
-        return status == TOO_MANY_REQUESTS || is(ApiProblemType.OVERLOADED);
+        return status == TOO_MANY_REQUESTS || is(ProblemType.OVERLOADED);
     }
 
     boolean isConnectFailure() {
@@ -279,7 +303,7 @@ public final class ControlPlaneException extends RuntimeException {
     public boolean isTransient() {
         return status == TOO_MANY_REQUESTS
                 || status == SERVICE_UNAVAILABLE
-                || is(ApiProblemType.OVERLOADED)
+                || is(ProblemType.OVERLOADED)
                 || slug.equals("unreachable")
                 // An embedded manager has no certificate until it has joined.
                 || (slug.equals(WRONG_SERVER) && rootMessage(this).endsWith("handshake_failure"))

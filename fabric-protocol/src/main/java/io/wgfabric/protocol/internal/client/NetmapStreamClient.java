@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.client;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -12,8 +12,8 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -144,7 +144,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 read(stream, backoff);
             } catch (ControlPlaneException e) {
                 failure = e;
-                if (e.isRejection() || e.is(ApiProblemType.NODE_UNRECOGNIZED)) {
+                if (e.isRejection() || e.is(ProblemType.NODE_UNRECOGNIZED)) {
                     listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                 } else {
                     String message = "Cannot open a watch stream to any manager to receive configuration updates: {0}";

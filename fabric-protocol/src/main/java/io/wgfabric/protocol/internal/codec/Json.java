@@ -2,27 +2,39 @@ package io.wgfabric.protocol.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.wgfabric.api.audit.ChangeEvent;
 import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.internal.schema.AbsentIfEmpty;
+import io.wgfabric.api.internal.schema.Default;
+import io.wgfabric.api.internal.schema.Inline;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.cfg.CoercionAction;
 import tools.jackson.databind.cfg.CoercionInputShape;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.type.LogicalType;
+import tools.jackson.databind.util.NameTransformer;
 
 /**
  * The project-wide JSON mapper. It writes record components in declaration order, value types as strings, bytes in
@@ -122,14 +134,16 @@ public final class Json {
                         .withFieldVisibility(Visibility.ANY)
                         .withGetterVisibility(Visibility.NONE)
                         .withIsGetterVisibility(Visibility.NONE))
-                .changeDefaultPropertyInclusion(include -> include.withValueInclusion(JsonInclude.Include.NON_NULL))
+                .changeDefaultPropertyInclusion(include -> include.withValueInclusion(JsonInclude.Include.NON_ABSENT))
                 .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
                 .withCoercionConfigDefaults(
                         config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail))
+                .annotationIntrospector(new ApiAnnotations())
                 .addMixIn(TextEnum.class, TextEnumMixin.class)
+                .addMixIn(ChangeEvent.class, ChangeEventMixin.class)
                 .addModule(JsonValueTypes.module())
                 .build();
     }
@@ -150,13 +164,78 @@ public final class Json {
                 .build();
     }
 
+    /** Reads the annotations of {@code fabric-api}, which does not depend on Jackson. */
+    private static class ApiAnnotations extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public @Nullable NameTransformer findUnwrappingNameTransformer(MapperConfig<?> config, AnnotatedMember member) {
+            return member.hasAnnotation(Inline.class)
+                    ? NameTransformer.NOP
+                    : super.findUnwrappingNameTransformer(config, member);
+        }
+
+        @Override
+        public @Nullable Object findDeserializer(MapperConfig<?> config, Annotated member) {
+            Default fallback = member.getAnnotation(Default.class);
+            return fallback == null
+                    ? super.findDeserializer(config, member)
+                    : new DefaultingDeserializer(member.getType(), fallback.value());
+        }
+
+        @Override
+        public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated member) {
+            JsonInclude.Value inclusion = super.findPropertyInclusion(config, member);
+            return member.hasAnnotation(AbsentIfEmpty.class)
+                    ? inclusion.withValueInclusion(JsonInclude.Include.NON_EMPTY)
+                    : inclusion;
+        }
+    }
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+    @JsonSubTypes({
+        @JsonSubTypes.Type(name = "token-created", value = ChangeEvent.TokenCreated.class),
+        @JsonSubTypes.Type(name = "token-used", value = ChangeEvent.TokenUsed.class),
+        @JsonSubTypes.Type(name = "token-revoked", value = ChangeEvent.TokenRevoked.class),
+        @JsonSubTypes.Type(name = "node-joined", value = ChangeEvent.NodeJoined.class),
+        @JsonSubTypes.Type(name = "node-changed", value = ChangeEvent.NodeChanged.class),
+        @JsonSubTypes.Type(name = "node-removed", value = ChangeEvent.NodeRemoved.class),
+    })
+    interface ChangeEventMixin {}
+
+    /** Reads a component that has a {@link Default}. */
+    private static final class DefaultingDeserializer extends ValueDeserializer<Object> {
+        private final JavaType type;
+        private final String defaultJson;
+
+        DefaultingDeserializer(JavaType type, String defaultJson) {
+            this.type = type;
+            this.defaultJson = defaultJson;
+        }
+
+        @Override
+        public Object deserialize(JsonParser in, DeserializationContext context) {
+            return context.readValue(in, type);
+        }
+
+        @Override
+        public Object getNullValue(DeserializationContext context) {
+            return context.reportInputMismatch(type, "expected a value, but got null");
+        }
+
+        @Override
+        public Object getAbsentValue(DeserializationContext context) {
+            return MAPPER.readValue(defaultJson, type);
+        }
+    }
+
     /** Makes primitive components required, so that a missing field is not read as zero or false. */
-    private static final class RequiredPrimitives extends JacksonAnnotationIntrospector {
+    private static final class RequiredPrimitives extends ApiAnnotations {
         private static final long serialVersionUID = 1L;
 
         @Override
         public Boolean hasRequiredMarker(MapperConfig<?> config, AnnotatedMember member) {
-            return member.getRawType().isPrimitive();
+            return member.getRawType().isPrimitive() && !member.hasAnnotation(Default.class);
         }
     }
 

@@ -1,18 +1,19 @@
 package io.wgfabric.protocol.internal.codec;
 
-import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.AuditLogCursor;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
@@ -61,6 +62,7 @@ final class JsonValueTypes {
             new StringFormat<>(PolicySelector.class, PolicySelector::parse),
             new StringFormat<>(AuditLogCursor.class, AuditLogCursor::parse),
             new StringFormat<>(PortRange.class, PortRange::parse),
+            new StringFormat<>(Topology.class, Topology::text, Topology::parse),
             new StringFormat<>(
                     Bytes.class,
                     bytes -> Base64.getEncoder().encodeToString(bytes.toArray()),

@@ -1,15 +1,15 @@
 package io.wgfabric.protocol.internal.crypto;
 
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.internal.CommandRejection;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.util.List;
-import org.jose4j.jwa.AlgorithmConstraints.ConstraintType;
 import org.jose4j.jwa.AlgorithmConstraints;
+import org.jose4j.jwa.AlgorithmConstraints.ConstraintType;
 import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.JsonWebSignature;
 import org.jose4j.jwt.MalformedClaimException;
@@ -92,11 +92,11 @@ public final class JoinTokenCodec {
         try {
             unverified = JoinToken.parseUnverified(text);
         } catch (CryptoException e) {
-            return invalid(Reason.TOKEN_MALFORMED, String.valueOf(e.getMessage()));
+            return invalid(ProblemType.TOKEN_MALFORMED, String.valueOf(e.getMessage()));
         }
         if (!unverified.cluster().equals(cluster)) {
             return invalid(
-                    Reason.TOKEN_WRONG_CLUSTER,
+                    ProblemType.TOKEN_WRONG_CLUSTER,
                     "join token is for cluster " + unverified.cluster() + ", but this is cluster " + cluster
                             + "; request a token from this cluster's operator");
         }
@@ -110,12 +110,12 @@ public final class JoinTokenCodec {
             }
         }
         return invalid(
-                Reason.TOKEN_MALFORMED,
+                ProblemType.TOKEN_MALFORMED,
                 "join token was modified, was not signed by this cluster,"
                         + " or its signing key was retired; request a new token");
     }
 
-    private static Verification invalid(Reason reason, String message) {
+    private static Verification invalid(ProblemType reason, String message) {
         return new Verification.Invalid(new CommandRejection(reason, message));
     }
 }

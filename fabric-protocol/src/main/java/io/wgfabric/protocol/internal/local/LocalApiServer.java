@@ -2,8 +2,8 @@ package io.wgfabric.protocol.internal.local;
 
 import io.wgfabric.protocol.internal.local.LocalApiConnection.FrameType;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;

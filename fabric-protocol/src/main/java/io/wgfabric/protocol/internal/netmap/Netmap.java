@@ -7,22 +7,23 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.KeyRotationPhase;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -459,8 +460,8 @@ public record Netmap(
         /** Returns whether this member's key rotation waits for its peers to move to another interface. */
         public boolean isMoving() {
             return rotation != null
-                    && (rotation.phase() == KeyRotation.Phase.MOVE_OUT
-                            || rotation.phase() == KeyRotation.Phase.MOVE_BACK);
+                    && (rotation.phase() == KeyRotationPhase.MOVE_OUT
+                            || rotation.phase() == KeyRotationPhase.MOVE_BACK);
         }
 
         /**
@@ -469,8 +470,7 @@ public record Netmap(
          */
         public boolean preparesSpare() {
             return rotation != null
-                    && (rotation.phase() == KeyRotation.Phase.REKEY_SPARE
-                            || rotation.phase() == KeyRotation.Phase.READY);
+                    && (rotation.phase() == KeyRotationPhase.REKEY_SPARE || rotation.phase() == KeyRotationPhase.READY);
         }
     }
 
@@ -504,7 +504,7 @@ public record Netmap(
                 cluster.id(),
                 cluster.epoch(),
                 view.revision(),
-                cluster.meshSettings().mtuOrDefault(),
+                cluster.meshSettings().mtu(),
                 cluster.pools(),
                 members,
                 oldest,
@@ -516,7 +516,7 @@ public record Netmap(
                 cluster.gateways(),
                 null,
                 null,
-                cluster.meshSettings().flowLogs());
+                cluster.meshSettings().flowLogs() ? true : null);
     }
 
     /**

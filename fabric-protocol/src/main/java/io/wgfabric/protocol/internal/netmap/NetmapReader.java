@@ -13,10 +13,10 @@ import tools.jackson.databind.node.ObjectNode;
  * Rejecting it would leave the previous netmap active, with its wider policy and its removed peers. It is therefore
  * read without its policy and DNS settings.
  */
-final class NetmapReader {
+public final class NetmapReader {
     private NetmapReader() {}
 
-    static Netmap readNetmap(byte[] json) {
+    public static Netmap readNetmap(byte[] json) {
         return read(json, Netmap.class, "");
     }
 

@@ -5,13 +5,13 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -218,7 +218,7 @@ public final class NodeVisibility {
                                 ? all.get(i).from()
                                 : retain(all.get(i).from(), sources),
                         asSource.get(i) ? all.get(i).to() : retain(all.get(i).to(), destinations),
-                        all.get(i).ports()))
+                        all.get(i).ports().orElse(null)))
                 .toList();
 
         return new Scope(asSource, asDestination, own, traits.isSpoke());

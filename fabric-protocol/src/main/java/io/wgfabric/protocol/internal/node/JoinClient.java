@@ -1,15 +1,15 @@
 package io.wgfabric.protocol.internal.node;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.client.Backoff;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -34,8 +34,8 @@ import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
@@ -193,17 +193,17 @@ public final class JoinClient {
         try {
             token = JoinToken.parseUnverified(options.token());
         } catch (CryptoException e) {
-            throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
+            throw new ControlPlaneException(400, ProblemType.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
         }
         if (token.managers().isEmpty()) {
             String message = "cannot join: the token contains no manager address;"
                     + " create a new one with 'fabric token create'";
-            throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), message);
+            throw new ControlPlaneException(400, ProblemType.TOKEN_MALFORMED.slug(), message);
         }
         if (token.role() != options.role()) {
             String command = token.role() == NodeRole.MGMT ? "fabric server join" : "fabric peer join";
             String message = "token is for role " + token.role().label() + "; use it with '" + command + "'";
-            throw new ControlPlaneException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
+            throw new ControlPlaneException(403, ProblemType.TOKEN_WRONG_ROLE.slug(), message);
         }
         return token;
     }

@@ -1,10 +1,10 @@
 package io.wgfabric.protocol.internal.node;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;

@@ -1,8 +1,8 @@
 package io.wgfabric.protocol.internal.node;
 
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import java.security.SecureRandom;
 import java.util.Objects;

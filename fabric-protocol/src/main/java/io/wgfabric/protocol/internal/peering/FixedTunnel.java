@@ -1,10 +1,10 @@
 package io.wgfabric.protocol.internal.peering;
 
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.api.nodes.InterfaceSlot;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import org.jspecify.annotations.Nullable;
 
 /**

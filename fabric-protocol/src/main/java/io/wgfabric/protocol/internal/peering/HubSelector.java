@@ -1,8 +1,8 @@
 package io.wgfabric.protocol.internal.peering;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

@@ -2,8 +2,8 @@ package io.wgfabric.protocol.internal.peering;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

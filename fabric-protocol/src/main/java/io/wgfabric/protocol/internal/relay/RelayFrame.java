@@ -2,7 +2,7 @@ package io.wgfabric.protocol.internal.relay;
 
 import io.netty.buffer.ByteBuf;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import java.math.BigInteger;
 import java.util.function.Consumer;
 

@@ -2,8 +2,8 @@ package io.wgfabric.protocol.internal.storage;
 
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;

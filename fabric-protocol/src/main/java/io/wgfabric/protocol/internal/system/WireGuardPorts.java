@@ -2,7 +2,7 @@ package io.wgfabric.protocol.internal.system;
 
 import static io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker.isFree;
 
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.Objects;

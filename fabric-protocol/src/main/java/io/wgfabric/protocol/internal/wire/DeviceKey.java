@@ -2,7 +2,7 @@ package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.devices.DeviceTunnelOptions;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -14,8 +14,7 @@ import java.util.Objects;
  * @param receivedBytes the bytes that the gateway has received from the device
  * @param sentBytes the bytes that the gateway has sent to the device
  */
-public record DeviceStatus(
-        NodeId device, Endpoint endpoint, long handshakeMillis, long receivedBytes, long sentBytes) {
+public record DeviceStatus(NodeId device, Endpoint endpoint, long handshakeMillis, long receivedBytes, long sentBytes) {
     public DeviceStatus {
         Objects.requireNonNull(device);
         Objects.requireNonNull(endpoint);

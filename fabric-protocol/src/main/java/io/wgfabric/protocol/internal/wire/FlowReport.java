@@ -2,8 +2,8 @@ package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import java.util.List;

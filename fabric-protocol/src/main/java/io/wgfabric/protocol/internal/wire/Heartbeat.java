@@ -1,5 +1,6 @@
 package io.wgfabric.protocol.internal.wire;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -8,7 +9,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import java.util.List;
 import java.util.Objects;
@@ -48,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  * @param services the services that the node is ready to serve; null if there are none
  */
 @SentByAgent
+@RecordBuilder
 public record Heartbeat(
         long epoch,
         Revision applied,
@@ -69,7 +71,8 @@ public record Heartbeat(
         @Nullable String reconcileError,
         @Nullable List<Prefix> declinedRoutes,
         @Nullable String os,
-        @Nullable List<NodeName> services) {
+        @Nullable List<NodeName> services)
+        implements HeartbeatBuilder.With {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
@@ -188,9 +191,7 @@ public record Heartbeat(
 
     /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
     public Heartbeat withoutTunnels() {
-        return tunnels == null || hasOnlyIdleTunnels()
-                ? this
-                : toBuilder().tunnels(null).build();
+        return tunnels == null || hasOnlyIdleTunnels() ? this : withTunnels(null);
     }
 
     /**
@@ -215,179 +216,19 @@ public record Heartbeat(
                 : Optional.ofNullable(failure).map(FAILURE_PREFIX::concat);
     }
 
-    /** Starts the heartbeat of an agent of this build that has nothing else to report. */
-    public static Builder builder(long epoch, Revision applied, Revision converged, String version, String backend) {
-        return new Builder(epoch, applied, converged, version, backend);
-    }
-
-    public Builder toBuilder() {
-        return builder(epoch, applied, converged, version, backend)
-                .maxFeatureLevel(maxFeatureLevel)
-                .os(os)
-                .peers(peers)
-                .traffic(traffic)
-                .caGeneration(caGeneration)
-                .digest(digest)
-                .rejectedNetmaps(rejectedNetmaps)
-                .pendingHandshakes(pendingHandshakes)
-                .tunnels(tunnels)
-                .filterError(filterError)
-                .forwarding(forwarding)
-                .exitSubnets(exitSubnets)
-                .failure(failure)
-                .reconcileError(reconcileError)
-                .declinedRoutes(declinedRoutes)
-                .services(services);
-    }
-
     /**
-     * The only caller of the constructor, so that a new field affects only the code that uses it. Make such a field
-     * nullable, because managers are upgraded before agents.
+     * Starts the heartbeat of an agent of this build that has nothing else to report. Use this instead of the
+     * constructor, so that a new field affects only the code that uses it. Make such a field nullable, because managers
+     * are upgraded before agents.
      */
-    public static final class Builder {
-        private final long epoch;
-        private Revision applied;
-        private Revision converged;
-        private final String version;
-        private int maxFeatureLevel = FeatureLevels.LATEST;
-        private final String backend;
-        private @Nullable String os;
-        private int peers;
-        private @Nullable TrafficStats traffic;
-        private int caGeneration;
-        private @Nullable Bytes digest;
-        private long rejectedNetmaps;
-        private @Nullable List<NodeId> pendingHandshakes;
-        private @Nullable List<TunnelStatus> tunnels;
-        private @Nullable String filterError;
-        private @Nullable ForwardingReport forwarding;
-        private @Nullable List<Prefix> exitSubnets;
-        private @Nullable String failure;
-        private @Nullable String reconcileError;
-        private @Nullable List<Prefix> declinedRoutes;
-        private @Nullable List<NodeName> services;
-
-        private Builder(long epoch, Revision applied, Revision converged, String version, String backend) {
-            this.epoch = epoch;
-            this.applied = applied;
-            this.converged = converged;
-            this.version = version;
-            this.backend = backend;
-        }
-
-        public Builder applied(Revision value) {
-            applied = value;
-            return this;
-        }
-
-        public Builder converged(Revision value) {
-            converged = value;
-            return this;
-        }
-
-        public Builder maxFeatureLevel(int value) {
-            maxFeatureLevel = value;
-            return this;
-        }
-
-        public Builder os(@Nullable String value) {
-            os = value;
-            return this;
-        }
-
-        public Builder peers(int value) {
-            peers = value;
-            return this;
-        }
-
-        public Builder traffic(@Nullable TrafficStats value) {
-            traffic = value;
-            return this;
-        }
-
-        public Builder caGeneration(int value) {
-            caGeneration = value;
-            return this;
-        }
-
-        public Builder digest(@Nullable Bytes value) {
-            digest = value;
-            return this;
-        }
-
-        public Builder rejectedNetmaps(long value) {
-            rejectedNetmaps = value;
-            return this;
-        }
-
-        public Builder pendingHandshakes(@Nullable List<NodeId> value) {
-            pendingHandshakes = value;
-            return this;
-        }
-
-        public Builder tunnels(@Nullable List<TunnelStatus> value) {
-            tunnels = value;
-            return this;
-        }
-
-        public Builder filterError(@Nullable String value) {
-            filterError = value;
-            return this;
-        }
-
-        public Builder forwarding(@Nullable ForwardingReport value) {
-            forwarding = value;
-            return this;
-        }
-
-        public Builder exitSubnets(@Nullable List<Prefix> value) {
-            exitSubnets = value;
-            return this;
-        }
-
-        public Builder failure(@Nullable String value) {
-            failure = value;
-            return this;
-        }
-
-        public Builder reconcileError(@Nullable String value) {
-            reconcileError = value;
-            return this;
-        }
-
-        public Builder declinedRoutes(@Nullable List<Prefix> value) {
-            declinedRoutes = value;
-            return this;
-        }
-
-        public Builder services(@Nullable List<NodeName> value) {
-            services = value;
-            return this;
-        }
-
-        public Heartbeat build() {
-            return new Heartbeat(
-                    epoch,
-                    applied,
-                    converged,
-                    version,
-                    maxFeatureLevel,
-                    backend,
-                    peers,
-                    traffic,
-                    caGeneration,
-                    digest,
-                    rejectedNetmaps,
-                    pendingHandshakes,
-                    tunnels,
-                    filterError,
-                    forwarding,
-                    exitSubnets,
-                    failure,
-                    reconcileError,
-                    declinedRoutes,
-                    os,
-                    services);
-        }
+    public static HeartbeatBuilder builder(
+            long epoch, Revision applied, Revision converged, String version, String backend) {
+        return HeartbeatBuilder.builder()
+                .epoch(epoch)
+                .applied(applied)
+                .converged(converged)
+                .version(version)
+                .maxFeatureLevel(FeatureLevels.LATEST)
+                .backend(backend);
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.nodes.InterfaceSlot;
 import java.util.Objects;
 
 /**

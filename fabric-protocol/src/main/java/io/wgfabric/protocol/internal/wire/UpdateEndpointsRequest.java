@@ -1,7 +1,7 @@
 package io.wgfabric.protocol.internal.wire;
 
-import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.nodes.NodeEndpoints;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package io.wgfabric.protocol.internal.client;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.net.http.HttpHeaders;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BackoffTest {
     private final Backoff backoff = new Backoff();
 
-    private static ControlPlaneException response(ApiProblemType type, String retryAfter) {
+    private static ControlPlaneException response(ProblemType type, String retryAfter) {
         return ControlPlaneException.fromResponse(
                 "m1:7443",
                 503,
@@ -41,7 +41,7 @@ class BackoffTest {
 
     @ParameterizedTest
     @CsvSource({"OVERLOADED", "NODE_QUARANTINED"})
-    void backsOffFurtherOnlyWhileTheCauseLasts(ApiProblemType cause) {
+    void backsOffFurtherOnlyWhileTheCauseLasts(ProblemType cause) {
         assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(30), () -> backoff.next(response(cause, "0")));
         assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(4), backoff::next);
         backoff.reset();
@@ -54,7 +54,7 @@ class BackoffTest {
         assertSpreadsOver(
                 Duration.ofSeconds(seconds),
                 Duration.ofSeconds(seconds + 4),
-                () -> backoff.next(response(ApiProblemType.NO_MAJORITY, header)));
+                () -> backoff.next(response(ProblemType.NO_MAJORITY, header)));
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeRole;
@@ -42,7 +42,7 @@ class JoinTokenCodecTest {
             List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
             false);
 
-    private void assertRejected(Reason reason, String text) {
+    private void assertRejected(ProblemType reason, String text) {
         var invalid = assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, tokens.verify(text), text);
         assertEquals(reason, invalid.rejection().reason(), text);
     }
@@ -63,7 +63,7 @@ class JoinTokenCodecTest {
                 text.substring(0, text.length() - 3) + (last == 'A' ? 'B' : 'A') + text.substring(text.length() - 2);
 
         assertSame(first, tokens.verify(text));
-        assertRejected(Reason.TOKEN_MALFORMED, altered);
+        assertRejected(ProblemType.TOKEN_MALFORMED, altered);
     }
 
     @Test
@@ -80,14 +80,14 @@ class JoinTokenCodecTest {
                 token.managers(),
                 List.of(),
                 false);
-        assertRejected(Reason.TOKEN_WRONG_CLUSTER, foreign.sign(foreignToken));
+        assertRejected(ProblemType.TOKEN_WRONG_CLUSTER, foreign.sign(foreignToken));
     }
 
     @Test
     void rejectsTokenSignedByOtherKey() {
         KeyPair otherKeys = KeyPairs.generateEd25519();
         String forged = new JoinTokenCodec(CLUSTER, otherKeys.getPrivate(), otherKeys.getPublic()).sign(token);
-        assertRejected(Reason.TOKEN_MALFORMED, forged);
+        assertRejected(ProblemType.TOKEN_MALFORMED, forged);
     }
 
     @Test
@@ -96,17 +96,17 @@ class JoinTokenCodecTest {
                 .withoutPadding()
                 .encodeToString("{\"alg\":\"none\",\"typ\":\"wgfabric-join+jwt\"}".getBytes(StandardCharsets.UTF_8));
         String payload = tokens.sign(token).split("\\.", -1)[1];
-        assertRejected(Reason.TOKEN_MALFORMED, header + "." + payload + ".");
+        assertRejected(ProblemType.TOKEN_MALFORMED, header + "." + payload + ".");
     }
 
     @Test
     void rejectsOtherAlgorithms() throws JoseException {
         JsonWebSignature hmac = jws(AlgorithmIdentifiers.HMAC_SHA256);
         hmac.setKey(new HmacKey(keys.getPublic().getEncoded()));
-        assertRejected(Reason.TOKEN_MALFORMED, hmac.getCompactSerialization());
+        assertRejected(ProblemType.TOKEN_MALFORMED, hmac.getCompactSerialization());
         JsonWebSignature rsa = jws(AlgorithmIdentifiers.RSA_USING_SHA256);
         rsa.setKey(RsaJwkGenerator.generateJwk(2048).getPrivateKey());
-        assertRejected(Reason.TOKEN_MALFORMED, rsa.getCompactSerialization());
+        assertRejected(ProblemType.TOKEN_MALFORMED, rsa.getCompactSerialization());
     }
 
     private JsonWebSignature jws(String algorithm) {
@@ -122,11 +122,11 @@ class JoinTokenCodecTest {
         JsonWebSignature wrongType = jws(AlgorithmIdentifiers.EDDSA);
         wrongType.setHeader("typ", "JWT");
         wrongType.setKey(keys.getPrivate());
-        assertRejected(Reason.TOKEN_MALFORMED, wrongType.getCompactSerialization());
+        assertRejected(ProblemType.TOKEN_MALFORMED, wrongType.getCompactSerialization());
         JsonWebSignature wrongAudience = jws(AlgorithmIdentifiers.EDDSA);
         wrongAudience.setPayload(token.claims().toJson().replace("wgfabric-join", "elsewhere"));
         wrongAudience.setKey(keys.getPrivate());
-        assertRejected(Reason.TOKEN_MALFORMED, wrongAudience.getCompactSerialization());
+        assertRejected(ProblemType.TOKEN_MALFORMED, wrongAudience.getCompactSerialization());
     }
 
     @Test
@@ -151,7 +151,7 @@ class JoinTokenCodecTest {
         assertThrows(CryptoException.class, () -> JoinToken.parseUnverified("hello"));
         assertThrows(CryptoException.class, () -> JoinToken.parseUnverified(""));
         assertThrows(CryptoException.class, () -> JoinToken.parseUnverified("a".repeat(JoinToken.MAX_LENGTH + 1)));
-        assertRejected(Reason.TOKEN_MALFORMED, "a.b.c");
+        assertRejected(ProblemType.TOKEN_MALFORMED, "a.b.c");
     }
 
     private String signed(String header, String payload) throws JoseException {
@@ -172,7 +172,7 @@ class JoinTokenCodecTest {
         for (String claim : List.of("iss", "aud", "jti", "nbf", "exp", "role", "pin", "managers")) {
             JwtClaims claims = token.claims();
             claims.unsetClaim(claim);
-            assertRejected(Reason.TOKEN_MALFORMED, signed("", claims.toJson()));
+            assertRejected(ProblemType.TOKEN_MALFORMED, signed("", claims.toJson()));
         }
         assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(signed("", validClaims)));
     }
@@ -188,13 +188,14 @@ class JoinTokenCodecTest {
                 validClaims + "x",
                 "[" + validClaims + "]",
                 "null")) {
-            assertRejected(Reason.TOKEN_MALFORMED, signed("", payload));
+            assertRejected(ProblemType.TOKEN_MALFORMED, signed("", payload));
         }
     }
 
     @Test
     void rejectsUnknownCriticalHeader() throws JoseException {
-        assertRejected(Reason.TOKEN_MALFORMED, signed("crit", token.claims().toJson()));
+        assertRejected(
+                ProblemType.TOKEN_MALFORMED, signed("crit", token.claims().toJson()));
     }
 
     @Test
@@ -209,7 +210,7 @@ class JoinTokenCodecTest {
                 text + "\n",
                 text + "=",
                 "a".repeat(JoinToken.MAX_LENGTH + 1))) {
-            assertRejected(Reason.TOKEN_MALFORMED, variant);
+            assertRejected(ProblemType.TOKEN_MALFORMED, variant);
         }
     }
 

@@ -115,6 +115,6 @@ class HeartbeatTest {
                 .services(List.of(new NodeName("orders")))
                 .build();
 
-        assertEquals(full, full.toBuilder().build());
+        assertEquals(full, full.with().build());
     }
 }

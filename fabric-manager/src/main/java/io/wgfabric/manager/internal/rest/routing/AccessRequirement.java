@@ -1,10 +1,9 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
@@ -94,14 +93,14 @@ public enum AccessRequirement {
         if (caller instanceof ApiCallerIdentity.Anonymous anonymous) {
             return ProblemDetails.of(
                     401,
-                    ApiProblemType.UNAUTHENTICATED,
+                    ProblemType.UNAUTHENTICATED,
                     (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
                             + "authenticate with a node certificate from this cluster or an operator credential");
         }
         if (caller instanceof ExpiredNode expired && !expired.node().isQuarantined()) {
             return ProblemDetails.of(
                     401,
-                    ApiProblemType.CERTIFICATE_EXPIRED,
+                    ProblemType.CERTIFICATE_EXPIRED,
                     "the certificate of node " + expired.node().name() + " " + expired.reason()
                             + "; its agent renews it automatically if the clock is correct");
         }
@@ -113,7 +112,7 @@ public enum AccessRequirement {
             return ProblemDetails.asOf(
                     unknown.asOf(),
                     503,
-                    ApiProblemType.NODE_UNRECOGNIZED,
+                    ProblemType.NODE_UNRECOGNIZED,
                     "this manager has no record of node " + unknown.node()
                             + "; if the cluster was restored from a backup that predates the node, rejoin the node");
         }
@@ -122,18 +121,18 @@ public enum AccessRequirement {
             return ProblemDetails.asOf(
                     removed.asOf(),
                     403,
-                    ApiProblemType.NODE_REMOVED,
+                    ProblemType.NODE_REMOVED,
                     "node " + removed.node() + " is no longer a member of this cluster"
                             + (removed.cause() == null ? "" : ": removed: " + removed.cause())
                             + "; join again with a new token");
         }
         if (caller instanceof Member member && member.node().isPending()) {
-            return ProblemDetails.asOf(member.asOf(), 403, ApiProblemType.NODE_PENDING, pendingMessage(member.node()));
+            return ProblemDetails.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
         }
         if (caller instanceof Member member && !member.node().isActive()) {
             return excluded(member.node(), member.asOf());
         }
-        return ProblemDetails.of(403, Reason.NOT_ALLOWED, "permission denied" + explain(allowed, caller));
+        return ProblemDetails.of(403, ProblemType.NOT_ALLOWED, "permission denied" + explain(allowed, caller));
     }
 
     /** Names the lowest role that would be allowed, and says how the caller can get it. */
@@ -158,7 +157,7 @@ public enum AccessRequirement {
         return ProblemDetails.asOf(
                 asOf,
                 403,
-                node.isExpired() ? ApiProblemType.NODE_EXPIRED : ApiProblemType.NODE_QUARANTINED,
+                node.isExpired() ? ProblemType.NODE_EXPIRED : ProblemType.NODE_QUARANTINED,
                 "node " + node.name() + " is " + node.state().text() + ": "
                         + node.status().cause());
     }

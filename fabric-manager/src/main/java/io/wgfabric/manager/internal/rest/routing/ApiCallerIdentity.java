@@ -1,12 +1,12 @@
 package io.wgfabric.manager.internal.rest.routing;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.OperatorRole;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +112,29 @@ public sealed interface ApiCallerIdentity {
         String name();
 
         OperatorRole role();
+    }
+
+    /** The application that embeds this manager. It holds the cluster's keys, so it has the admin role. */
+    record Application(Actor actor) implements ApiUser {
+        @Override
+        public String remoteAddress() {
+            return actor.remoteAddress();
+        }
+
+        @Override
+        public String id() {
+            return "application:" + actor.id();
+        }
+
+        @Override
+        public String name() {
+            return actor.id();
+        }
+
+        @Override
+        public OperatorRole role() {
+            return OperatorRole.ADMIN;
+        }
     }
 
     /** A user authenticated through OpenID Connect. */

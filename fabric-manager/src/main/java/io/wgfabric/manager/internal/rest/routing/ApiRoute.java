@@ -1,6 +1,5 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import io.wgfabric.manager.internal.rest.messages.Page;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;

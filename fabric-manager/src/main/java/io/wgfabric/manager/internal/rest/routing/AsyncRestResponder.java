@@ -106,8 +106,9 @@ public final class AsyncRestResponder {
                 .toCompletableFuture()
                 .copy()
                 .orTimeout(QUORUM_READ_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .handle((view, failure) ->
-                        failure == null ? new ReadResult(view, false) : new ReadResult(fabric.view(), true));
+                .handle((view, failure) -> failure == null && fabric.haltCause() == null
+                        ? new ReadResult(view, false)
+                        : new ReadResult(fabric.view(), true));
     }
 
     /**

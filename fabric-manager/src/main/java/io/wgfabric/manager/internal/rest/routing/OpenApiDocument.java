@@ -25,14 +25,12 @@ public final class OpenApiDocument {
 
     private byte @Nullable [] compactJson;
 
-
     public List<ApiRoute> routes() {
-return List.of(
-route(GET, OpenApiDocument.PATH, this::serve, ANYONE)
-                        .named(ApiTag.CLUSTER, "getApiSpecification")
-                        .describedAs("Returns this OpenAPI document.")
-                        .returns(JsonNode.class));
-}
+        return List.of(route(GET, OpenApiDocument.PATH, this::serve, ANYONE)
+                .named(ApiTag.CLUSTER, "getApiSpecification")
+                .describedAs("Returns this OpenAPI document.")
+                .returns(JsonNode.class));
+    }
 
     private void serve(RestExchange exchange) {
         exchange.sendBytes(ApiRoute.JSON, compactJson(exchange.publicUrl()));

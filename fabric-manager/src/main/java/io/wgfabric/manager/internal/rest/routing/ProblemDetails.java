@@ -1,24 +1,24 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import static io.wgfabric.api.ApiProblemType.HEADERS_TOO_LARGE;
-import static io.wgfabric.api.ApiProblemType.INTERNAL;
-import static io.wgfabric.api.ApiProblemType.METHOD_NOT_ALLOWED;
-import static io.wgfabric.api.ApiProblemType.NOT_FOUND;
-import static io.wgfabric.api.ApiProblemType.NO_MAJORITY;
-import static io.wgfabric.api.ApiProblemType.OUTCOME_UNKNOWN;
-import static io.wgfabric.api.ApiProblemType.TOO_LARGE;
-import static io.wgfabric.api.ApiProblemType.TOO_SLOW;
-import static io.wgfabric.api.ApiProblemType.UNAVAILABLE;
-import static io.wgfabric.api.ApiProblemType.URI_TOO_LONG;
+import static io.wgfabric.api.ProblemType.HEADERS_TOO_LARGE;
+import static io.wgfabric.api.ProblemType.INTERNAL;
+import static io.wgfabric.api.ProblemType.METHOD_NOT_ALLOWED;
+import static io.wgfabric.api.ProblemType.NOT_FOUND;
+import static io.wgfabric.api.ProblemType.NO_MAJORITY;
+import static io.wgfabric.api.ProblemType.OUTCOME_UNKNOWN;
+import static io.wgfabric.api.ProblemType.TOO_LARGE;
+import static io.wgfabric.api.ProblemType.TOO_SLOW;
+import static io.wgfabric.api.ProblemType.UNAVAILABLE;
+import static io.wgfabric.api.ProblemType.URI_TOO_LONG;
 import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.ProblemType.Category;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
@@ -62,10 +62,7 @@ public record ProblemDetails(
 
     /** Returns the slugs (last URN segments) of all problem types. */
     public static SortedSet<String> slugs() {
-        return Stream.concat(
-                        Stream.of(ApiProblemType.values()).map(ApiProblemType::slug),
-                        Stream.of(Reason.values()).map(Reason::slug))
-                .collect(Collectors.toCollection(TreeSet::new));
+        return Stream.of(ProblemType.values()).map(ProblemType::slug).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the error response for a request that the HTTP server itself rejects with the given status. */
@@ -78,7 +75,8 @@ public record ProblemDetails(
             case 414 -> of(414, URI_TOO_LONG, "request path is too long");
             case 431 -> of(431, HEADERS_TOO_LARGE, "request headers must not exceed " + MAX_HEADER_BYTES + " bytes");
             case 503 -> of(503, UNAVAILABLE, "manager is temporarily unavailable; retry or try another manager");
-            default -> status < 500 ? of(400, Reason.INVALID, "request is malformed or incomplete") : internalError();
+            default ->
+                status < 500 ? of(400, ProblemType.INVALID, "request is malformed or incomplete") : internalError();
         };
     }
 
@@ -86,22 +84,21 @@ public record ProblemDetails(
         return of(500, INTERNAL, "internal error; see the manager's log for details");
     }
 
-    static ProblemDetails of(int status, ApiProblemType type, String detail) {
+    public static ProblemDetails of(int status, ProblemType type, String detail) {
         return of(status, type.slug(), detail, StateVersion.NONE);
     }
 
-    public static ProblemDetails of(int status, Reason reason, String detail) {
-        return of(status, reason.slug(), detail, StateVersion.NONE);
-    }
-
     /** Returns an error response tagged with a cluster state version. The error is based on that version. */
-    static ProblemDetails asOf(StateVersion version, int status, ApiProblemType type, String detail) {
+    static ProblemDetails asOf(StateVersion version, int status, ProblemType type, String detail) {
         return of(status, type.slug(), detail, version);
     }
 
     static ProblemDetails of(CommandRejection rejection) {
-        Reason reason = rejection.reason();
-        return of(reason == Reason.PRECONDITION_FAILED ? 412 : status(reason.category()), reason, rejection.message());
+        ProblemType reason = rejection.reason();
+        return of(
+                reason == ProblemType.PRECONDITION_FAILED ? 412 : status(reason.category()),
+                reason,
+                rejection.message());
     }
 
     private static ProblemDetails of(int status, String slug, String detail, StateVersion version) {
@@ -134,7 +131,7 @@ public record ProblemDetails(
                     String.valueOf(unavailable.getMessage()));
         }
         if (cause instanceof TimeoutException) {
-            return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers; retry with the same request ID");
+            return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers; retry with the same Idempotency-Key");
         }
         return internalError();
     }
@@ -170,7 +167,7 @@ public record ProblemDetails(
         return cause;
     }
 
-    private static int status(CommandRejection.Category category) {
+    private static int status(Category category) {
         return switch (category) {
             case INVALID -> 400;
             case DENIED -> 403;

@@ -1,7 +1,6 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.ProblemType;
 import java.util.function.Supplier;
 
 /** Thrown to reject a REST request with an error response ({@link ProblemDetails}) before it reaches the Raft log. */
@@ -15,28 +14,24 @@ public final class ProblemDetailsException extends RuntimeException {
         this.problem = problem;
     }
 
-    public ProblemDetailsException(int status, ApiProblemType type, String detail) {
+    public ProblemDetailsException(int status, ProblemType type, String detail) {
         this(ProblemDetails.of(status, type, detail));
     }
 
-    public ProblemDetailsException(int status, Reason reason, String detail) {
-        this(ProblemDetails.of(status, reason, detail));
-    }
-
     public static ProblemDetailsException invalid(String detail) {
-        return new ProblemDetailsException(400, Reason.INVALID, detail);
+        return new ProblemDetailsException(400, ProblemType.INVALID, detail);
     }
 
     public static ProblemDetailsException rateLimited(String detail) {
-        return new ProblemDetailsException(429, ApiProblemType.RATE_LIMITED, detail);
+        return new ProblemDetailsException(429, ProblemType.RATE_LIMITED, detail);
     }
 
     public static ProblemDetailsException unavailable(String detail) {
-        return new ProblemDetailsException(503, ApiProblemType.UNAVAILABLE, detail);
+        return new ProblemDetailsException(503, ProblemType.UNAVAILABLE, detail);
     }
 
     public static ProblemDetailsException overloaded(String detail) {
-        return new ProblemDetailsException(503, ApiProblemType.OVERLOADED, detail);
+        return new ProblemDetailsException(503, ProblemType.OVERLOADED, detail);
     }
 
     /** Parses request input with the given function. An {@link IllegalArgumentException} becomes an HTTP 400 error. */

@@ -3,12 +3,12 @@ package io.wgfabric.manager.internal.rest.routing;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
 
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.internal.rest.messages.Page;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder.ReadResult;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.SentByAgent;
 import java.net.URLDecoder;
@@ -242,8 +242,12 @@ public final class RestExchange {
         return header("Cache-Control", "no-store");
     }
 
-    /** Sets the response header that marks the data as possibly stale. Such data was not confirmed by a quorum. */
+    /** Sets the response header that marks the data as possibly stale. Throws if the caller accepts only confirmed data. */
     public void markStale(boolean stale) {
+        if (stale && "true".equals(header(ControlPlaneClient.LINEARIZABLE_HEADER))) {
+            throw ProblemDetailsException.unavailable(
+                    "no quorum has confirmed this manager's state; check that a majority of the managers is running");
+        }
         if (stale) {
             header("Fabric-Stale", "true");
         }

@@ -28,7 +28,7 @@ import javax.tools.ToolProvider;
 /** Reads Javadoc from this repository's sources, as Markdown. The result is empty where there is none. */
 final class JavadocReader {
     private static final List<String> MODULES =
-            List.of("fabric-api", "fabric-protocol", "fabric-core", "fabric-manager");
+            List.of("fabric-api", "fabric-protocol", "fabric-client", "fabric-core", "fabric-manager");
 
     private final Set<Class<?>> parsed = new HashSet<>();
     private final Map<String, DocCommentTree> commentsByName = new HashMap<>();

@@ -2,11 +2,16 @@ package io.wgfabric.manager.internal.rest.openapi;
 
 import static io.wgfabric.manager.internal.rest.openapi.ScalarSchemas.ofType;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.wgfabric.api.audit.ChangeEvent;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.schema.Default;
+import io.wgfabric.api.internal.schema.Inline;
 import io.wgfabric.api.internal.schema.TextOf;
-import io.wgfabric.manager.internal.rest.messages.Page;
+import io.wgfabric.manager.internal.rest.routing.Page;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.RequiredFields;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.AnnotatedType;
@@ -19,10 +24,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -95,24 +100,45 @@ final class JsonSchemaGenerator {
     }
 
     private ObjectNode recordSchema(Class<?> type) {
+        if (type == ChangeEvent.class) {
+            return changeEventSchema();
+        }
         if (!type.isRecord()) {
             throw new IllegalStateException("no JSON schema for " + type + "; add it to ScalarSchemas");
         }
         ObjectNode schema = ofType("object").put("description", javadoc.describe(type));
-        addProperties(schema, type, true, "");
+        addProperties(schema, type, true, false, "");
+        return schema;
+    }
+
+    /** One object with optional fields, because generated clients handle {@code oneOf} poorly. */
+    private ObjectNode changeEventSchema() {
+        ObjectNode schema = ofType("object").put("description", javadoc.describe(ChangeEvent.class));
+        ObjectNode properties = schema.withObjectProperty("properties");
+        properties.set("type", ofType("string").put("description", "The kind of event, such as `node-joined`."));
+        properties.set(
+                "node", of(NodeId.class).put("description", "The node; absent if the event concerns only a token."));
+        properties.set(
+                "token", of(TokenId.class).put("description", "The token; absent if the event concerns only a node."));
+        schema.withArrayProperty("required").add("type");
         return schema;
     }
 
     /** Adds the components of a record. The description of an unwrapped component is a note on each of its own. */
-    private void addProperties(ObjectNode schema, Class<?> type, boolean alwaysPresent, String note) {
+    private void addProperties(ObjectNode schema, Class<?> type, boolean alwaysPresent, boolean inlined, String note) {
         for (RecordComponent component : type.getRecordComponents()) {
-            boolean required = alwaysPresent && !component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+            // Only responses inline a record, and they state its defaults.
+            boolean required = alwaysPresent
+                    && (RequiredFields.isRequired(component)
+                            || (inlined && component.isAnnotationPresent(Default.class)));
             String description = javadoc.describe(component);
-            if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
-                addProperties(schema, component.getType(), required, description);
+            if (component.getAccessor().isAnnotationPresent(Inline.class)) {
+                addProperties(schema, component.getType(), required, true, description);
                 continue;
             }
-            ObjectNode property = ofProperty(component.getAnnotatedType());
+            TextOf textOf = component.getAnnotation(TextOf.class);
+            ObjectNode property =
+                    ofProperty(component.getAnnotatedType(), textOf == null ? String.class : textOf.value());
             if (!description.isEmpty()) {
                 property.put("description", (description + " " + note).strip());
             }
@@ -123,10 +149,10 @@ final class JsonSchemaGenerator {
         }
     }
 
-    private ObjectNode ofProperty(AnnotatedType type) {
-        TextOf textOf = type.getAnnotation(TextOf.class);
-        if (textOf != null) {
-            return of(textOf.value());
+    /** @param text the type that a string stands for */
+    private ObjectNode ofProperty(AnnotatedType type, Class<?> text) {
+        if (type.getType() == String.class) {
+            return of(text);
         }
         if (type instanceof AnnotatedTypeVariable) {
             return ofType("object");
@@ -134,11 +160,14 @@ final class JsonSchemaGenerator {
         if (type instanceof AnnotatedParameterizedType generic) {
             AnnotatedType[] arguments = generic.getAnnotatedActualTypeArguments();
             Class<?> container = (Class<?>) ((ParameterizedType) generic.getType()).getRawType();
+            if (container == Optional.class) {
+                return ofProperty(arguments[0], text);
+            }
             if (Collection.class.isAssignableFrom(container)) {
-                return ofType("array").set("items", ofProperty(arguments[0]));
+                return ofType("array").set("items", ofProperty(arguments[0], text));
             }
             return Map.class.isAssignableFrom(container)
-                    ? ofType("object").set("additionalProperties", ofProperty(arguments[1]))
+                    ? ofType("object").set("additionalProperties", ofProperty(arguments[1], text))
                     : of(container);
         }
         return of((Class<?>) type.getType());

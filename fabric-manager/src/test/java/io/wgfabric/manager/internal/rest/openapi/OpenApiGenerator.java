@@ -7,7 +7,7 @@ import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
 
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;

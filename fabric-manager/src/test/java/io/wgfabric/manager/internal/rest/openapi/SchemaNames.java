@@ -2,29 +2,24 @@ package io.wgfabric.manager.internal.rest.openapi;
 
 import static java.util.Map.entry;
 
-import io.wgfabric.api.TokenInfo;
-import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.net.AddressStatus;
-import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsUpstream;
-import io.wgfabric.api.node.NodeState;
-import io.wgfabric.api.security.AccessItem;
-import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.UserInfo;
-import io.wgfabric.core.internal.log.RaftRole;
-import io.wgfabric.manager.client.model.AddDeviceResponse;
-import io.wgfabric.manager.client.model.CreateTokenResponse;
-import io.wgfabric.manager.client.model.DnsNameInfo;
-import io.wgfabric.manager.client.model.DnsResponse;
-import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PolicyResponse;
-import io.wgfabric.manager.client.model.ProbeResponse;
-import io.wgfabric.manager.client.model.StatusResponse;
-import io.wgfabric.manager.client.model.TunnelInfo;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses;
-import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
-import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.cluster.ClusterStatus;
+import io.wgfabric.api.devices.GatewayChange;
+import io.wgfabric.api.devices.ServerImport;
+import io.wgfabric.api.dns.DnsApi.DnsInfo;
+import io.wgfabric.api.dns.DnsApi.DnsNameInfo;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.UserInfo;
+import io.wgfabric.api.ipam.AddressAllocationInfo.State;
+import io.wgfabric.api.keys.SigningKeyInfo;
+import io.wgfabric.api.mesh.MeshApi.MeshStatus;
+import io.wgfabric.api.mesh.MeshSettings;
+import io.wgfabric.api.mesh.TunnelInfo;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.tokens.TokenApi.IssuedToken;
+import io.wgfabric.api.tokens.TokenInfo;
+import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorResponse;
+import io.wgfabric.manager.internal.identity.SignInMessages.IdentityProviderInfo;
 import io.wgfabric.protocol.internal.wire.CertificateResponse;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
@@ -39,34 +34,25 @@ final class SchemaNames {
             entry(AccessItem.Kind.class, "AccessItemKind"),
             entry(Actor.Kind.class, "ActorKind"),
             entry(Actor.User.class, "ActingUser"),
-            entry(AddressStatus.State.class, "AddressState"),
-            entry(AddDeviceResponse.class, "AddedDevice"),
+            entry(State.class, "AddressState"),
             entry(DnsNameInfo.class, "DnsRecord"),
-            entry(DnsResponse.class, "DnsSettings"),
-            entry(ApiResponses.IdentityProviderInfo.class, "SignInProvider"),
-            entry(ApiResponses.IdentityProviderResponse.class, "IdentityProviderStatus"),
-            entry(ApiResponses.MeshResponse.class, "MeshSettings"),
+            entry(DnsInfo.class, "DnsSettings"),
+            entry(IdentityProviderInfo.class, "SignInProvider"),
+            entry(MeshSettings.class, "MeshSettingsRequest"),
+            entry(MeshStatus.class, "MeshSettings"),
             entry(TunnelInfo.class, "Tunnel"),
-            entry(PolicyResponse.class, "PolicyStatus"),
-            entry(ApiResponses.SetTimeResponse.class, "TimeCorrection"),
             entry(CertificateResponse.class, "RenewedCertificate"),
             entry(CreateOperatorResponse.class, "CreatedOperator"),
-            entry(DnsRecord.Type.class, "DnsRecordType"),
-            entry(DnsUpstream.class, "DnsUpstream"),
             entry(HeartbeatResponse.class, "HeartbeatResult"),
             entry(JoinResponse.class, "JoinResult"),
-            entry(KeyRotation.Phase.class, "KeyRotationPhase"),
-            entry(NodeState.class, "NodeState"),
+            entry(GatewayChange.class, "SetGatewaysRequest"),
+            entry(ServerImport.class, "DeviceImportRequest"),
             entry(NodeInfo.Status.class, "NodeStatus"),
             entry(PresharedKeyResponse.class, "PresharedKeys"),
-            entry(ProbeResponse.class, "ProbeOutcome"),
-            entry(RaftRole.class, "RaftRole"),
             entry(SigningKeyInfo.State.class, "SigningKeyState"),
-            entry(StatusResponse.class, "ClusterStatus"),
-            entry(StatusResponse.RaftInfo.class, "RaftStatus"),
+            entry(ClusterStatus.RaftInfo.class, "RaftStatus"),
             entry(TokenInfo.State.class, "TokenState"),
-            entry(CreateTokenResponse.class, "CreatedToken"),
-            entry(TunnelStatus.Transport.class, "RelayTransport"),
+            entry(IssuedToken.class, "CreatedToken"),
             entry(UserInfo.Status.class, "UserStatus"));
 
     private SchemaNames() {}

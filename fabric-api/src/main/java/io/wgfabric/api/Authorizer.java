@@ -1,0 +1,36 @@
+package io.wgfabric.api;
+
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A hook through which an application can veto commands. It is called before a command is proposed, whether the command
+ * comes from Java or the REST API, and can only restrict what the fabric already permits. It is not called for the
+ * fabric's own commands, for a node's changes to itself, or when a manager joins.
+ */
+@FunctionalInterface
+public interface Authorizer {
+    /**
+     * A description of the command to authorize, before it is proposed to the Raft log.
+     *
+     * @param action the command name as in the audit log, such as {@code create-token}, {@code join-node} or
+     *     {@code remove-node}
+     * @param subject the ID of the affected token or node, or another subject as in the audit log
+     * @param tags the current tags of that token or node, plus any that the command would add
+     */
+    record AuthorizationRequest(Actor actor, String action, String subject, Set<String> tags) {
+        public AuthorizationRequest {
+            tags = Set.copyOf(tags);
+        }
+    }
+
+    /**
+     * Decides whether a command may be proposed to the Raft log. This method can be called from any thread and must not
+     * block; run lookups on your own executor.
+     *
+     * @return a stage that completes with false to reject the command as {@code ProblemType.NOT_ALLOWED}. If the
+     *     stage fails or takes longer than 10 seconds, nothing is changed and the caller gets a
+     *     {@link FabricException} of the type {@link ProblemType#UNAVAILABLE}
+     */
+    CompletionStage<Boolean> allow(AuthorizationRequest request);
+}

@@ -1,0 +1,34 @@
+package io.wgfabric.api;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Thrown when the cluster rejects a call or cannot complete it. The message is one line with the cause and the remedy. */
+public final class FabricException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final ProblemType type;
+
+    public FabricException(ProblemType type, String message) {
+        this(type, message, null);
+    }
+
+    public FabricException(ProblemType type, String message, @Nullable Throwable cause) {
+        super(message, cause);
+        this.type = Objects.requireNonNull(type);
+    }
+
+    /** Returns the kind of problem, on which a program can branch. */
+    public ProblemType type() {
+        return type;
+    }
+
+    /**
+     * Returns whether the cluster has refused the call, so that nothing has changed and a retry would fail too.
+     * Otherwise a change may have taken effect, and is safe to repeat only {@linkplain Fabric#withIdempotencyKey with an
+     * idempotency key}.
+     */
+    public boolean isRejection() {
+        return type.category() != ProblemType.Category.UNAVAILABLE;
+    }
+}

@@ -1,0 +1,5 @@
+/** The cluster's DNS domain, records and upstream servers. */
+@NullMarked
+package io.wgfabric.api.dns;
+
+import org.jspecify.annotations.NullMarked;

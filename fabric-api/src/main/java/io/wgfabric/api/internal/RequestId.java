@@ -1,0 +1,36 @@
+package io.wgfabric.api.internal;
+
+import java.util.regex.Pattern;
+
+/**
+ * The idempotency key of a command, which lets the cluster recognize a retry. It has 1 to 128 characters of {@code A-Z
+ * a-z 0-9 . _ : -}.
+ *
+ * <p>A retry by the same actor with the same ID returns the original outcome, for at least
+ * 1 minute. Reusing the ID for a different command is rejected with
+ * {@code ProblemType.REQUEST_ID_REUSED}.
+ */
+public record RequestId(String text) implements Comparable<RequestId> {
+    private static final Pattern PATTERN = Pattern.compile("[A-Za-z0-9._:-]{1,128}");
+
+    public RequestId {
+        if (!PATTERN.matcher(text).matches()) {
+            throw new IllegalArgumentException(
+                    "invalid idempotency key: must be 1 to 128 characters of A-Z a-z 0-9 . _ : -");
+        }
+    }
+
+    public static RequestId parse(String text) {
+        return new RequestId(text);
+    }
+
+    @Override
+    public int compareTo(RequestId other) {
+        return text.compareTo(other.text);
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

@@ -1,0 +1,5 @@
+/** The rotation of WireGuard keys, signing keys and the sealing key. */
+@NullMarked
+package io.wgfabric.api.keys;
+
+import org.jspecify.annotations.NullMarked;

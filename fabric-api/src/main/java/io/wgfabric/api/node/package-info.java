@@ -1,5 +1,0 @@
-/** Nodes and devices, with their keys and endpoints. */
-@NullMarked
-package io.wgfabric.api.node;
-
-import org.jspecify.annotations.NullMarked;

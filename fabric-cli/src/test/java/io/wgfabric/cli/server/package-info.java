@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.cli.server;
+
+import org.jspecify.annotations.NullMarked;

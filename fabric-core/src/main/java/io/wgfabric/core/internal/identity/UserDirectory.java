@@ -1,0 +1,180 @@
+package io.wgfabric.core.internal.identity;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.identity.AccessItem;
+import io.wgfabric.api.identity.UserInfo;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.nodes.NodeOwner;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenameUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.ResumeUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetUserGroups;
+import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
+import io.wgfabric.core.internal.replica.ReplicatedStateView;
+import io.wgfabric.core.internal.replica.RequestExecutor;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Manages users through the commands of the state machine. Its static methods serve the REST API's reads. */
+public final class UserDirectory {
+    private final RequestExecutor requests;
+
+    public UserDirectory(RequestExecutor requests) {
+        this.requests = requests;
+    }
+
+    public CompletionStage<UserInfo> remove(Actor actor, RequestId request, String user, boolean keepInfrastructure) {
+        return update(actor, request, user, id -> new RemoveUser(id, keepInfrastructure));
+    }
+
+    public CompletionStage<UserInfo> restore(Actor actor, RequestId request, String user) {
+        return update(actor, request, user, RestoreUser::new);
+    }
+
+    public CompletionStage<UserInfo> suspend(Actor actor, RequestId request, String user, String reason) {
+        return update(actor, request, user, id -> new SuspendUser(id, reason));
+    }
+
+    public CompletionStage<UserInfo> resume(Actor actor, RequestId request, String user) {
+        return update(actor, request, user, ResumeUser::new);
+    }
+
+    public CompletionStage<UserInfo> link(Actor actor, RequestId request, String user, String issuer, String subject) {
+        Objects.requireNonNull(user, "user");
+        String newId = User.idOf(issuer, subject);
+        // A retry by name finds the user under the new ID, and must not submit another command.
+        return requests.execute(() -> requests.read(view -> view.user(user))
+                .thenCompose(found ->
+                        found.filter(current -> current.id().equals(newId)).isPresent()
+                                ? requests.read(view -> describer(view).apply(find(view, newId)))
+                                : requests.write(
+                                        actor,
+                                        request,
+                                        () -> new LinkUser(
+                                                found.filter(User::nameApproved)
+                                                        .map(User::id)
+                                                        .orElse(user),
+                                                issuer,
+                                                subject),
+                                        view -> describer(view).apply(find(view, newId)))));
+    }
+
+    public CompletionStage<UserInfo> rename(Actor actor, RequestId request, String user, String name) {
+        return update(actor, request, user, id -> new RenameUser(id, name));
+    }
+
+    public CompletionStage<UserInfo> setGroups(Actor actor, RequestId request, String user, Set<String> groups) {
+        SortedSet<String> sorted = new TreeSet<>(groups);
+        return update(actor, request, user, id -> new SetUserGroups(id, sorted));
+    }
+
+    private CompletionStage<UserInfo> update(
+            Actor actor, RequestId request, String user, Function<String, Command> command) {
+        Objects.requireNonNull(user, "user");
+        return requests.execute(() -> requests.read(view -> find(view, user).id())
+                .thenCompose(id -> requests.write(
+                        actor,
+                        request,
+                        () -> command.apply(id),
+                        view -> describer(view).apply(find(view, id)))));
+    }
+
+    /** Returns the user with an ID or name, or throws a rejection. */
+    public static User find(FabricStateView view, String idOrName) {
+        return view.user(idOrName)
+                .orElseThrow(() -> new CommandRejectedException(
+                        new CommandRejection(ProblemType.USER_UNKNOWN, MessageCode.USER_NOT_FOUND.with())));
+    }
+
+    /** See {@link AccessInventory#of}. */
+    public static List<AccessItem> inventoryOf(
+            FabricStateView view, String principal, boolean keepInfrastructure, Instant now) {
+        return AccessInventory.of(((ReplicatedStateView) view).state(), principal, keepInfrastructure, now);
+    }
+
+    /** Returns a function that describes the users of a state. It counts their nodes only once. */
+    public static Function<User, UserInfo> describer(FabricStateView view) {
+        IdentityProvider provider = view.cluster().map(Cluster::provider).orElse(null);
+        Map<String, Integer> nodes = view.nodes().stream()
+                .map(Node::owner)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toMap(NodeOwner::id, owner -> 1, Integer::sum));
+        return user -> describe(user, provider, nodes.getOrDefault(user.id(), 0));
+    }
+
+    private static UserInfo describe(User user, @Nullable IdentityProvider provider, int nodes) {
+        ProviderAccount account = user.account();
+        Message cause = nodes == 0 && user.role(provider).isPresent() ? null : user.accessProblem(provider);
+        UserInfo.Status status = status(user, provider);
+        Instant deadline = status == UserInfo.Status.UNCONFIRMED && account != null && provider != null
+                ? account.deadline(provider.maxUnconfirmed())
+                : null;
+        if (user.suspension() != null) {
+            cause = Message.text(user.suspension());
+        } else if (cause == null && account != null && deadline != null) {
+            MessageCode code =
+                    account.isInGracePeriod() ? MessageCode.USER_IN_GRACE_PERIOD : MessageCode.USER_CHECKS_FAILING;
+            cause = code.with(deadline.truncatedTo(ChronoUnit.SECONDS));
+        }
+        return new UserInfo(
+                user.id(),
+                user.name(),
+                user.nameApproved(),
+                user.isLocal() ? null : user.issuer(),
+                user.subject(),
+                user.groups(),
+                status,
+                cause == null ? null : cause.toString(),
+                user.created(),
+                account == null || account.signIn() == null
+                        ? null
+                        : account.signIn().time(),
+                account == null ? null : account.lastConfirmed(),
+                deadline,
+                nodes);
+    }
+
+    /** Returns a user's status under the given settings. */
+    public static UserInfo.Status status(User user, @Nullable IdentityProvider provider) {
+        if (user.removed() != null) {
+            return UserInfo.Status.REMOVED;
+        }
+        if (user.suspension() != null) {
+            return UserInfo.Status.SUSPENDED;
+        }
+        ProviderAccount.State state = user.account() == null
+                ? ProviderAccount.State.CONFIRMED
+                : user.account().state();
+        if (user.role(provider).isPresent() || user.accessProblem(provider) == null) {
+            return state == ProviderAccount.State.CONFIRMED ? UserInfo.Status.ACTIVE : UserInfo.Status.UNCONFIRMED;
+        }
+        boolean hasLapsed = state == ProviderAccount.State.LAPSED
+                && provider != null
+                && provider.issuer().equals(user.issuer());
+        return hasLapsed ? UserInfo.Status.UNCONFIRMED : UserInfo.Status.INACTIVE;
+    }
+}

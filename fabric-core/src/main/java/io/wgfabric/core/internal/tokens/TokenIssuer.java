@@ -1,0 +1,189 @@
+package io.wgfabric.core.internal.tokens;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.TenantName;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.nodes.ManagerEndpoints;
+import io.wgfabric.api.tokens.TokenInfo;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.RequestExecutor;
+import io.wgfabric.core.internal.tenants.TenantIsolationHandler;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Creates join tokens in the replicated state, and signs them with the token key. */
+public final class TokenIssuer {
+    /** A new token. Its secret {@code text} is not stored. */
+    public record SignedToken(TokenInfo token, String text) {
+        @Override
+        public String toString() {
+            return "SignedToken[" + token.id() + "]";
+        }
+    }
+
+    private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
+
+    private final FabricStateReplica fabric;
+    private final RequestExecutor requests;
+    private final ClusterKeyring keyring;
+
+    public TokenIssuer(FabricStateReplica fabric, RequestExecutor requests, ClusterKeyring keyring) {
+        this.fabric = fabric;
+        this.requests = requests;
+        this.keyring = keyring;
+    }
+
+    public CompletionStage<SignedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
+        Objects.requireNonNull(spec, "spec");
+        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
+        Supplier<CompletionStage<SignedToken>> create =
+                () -> requests.write(actor, request, () -> toCommand(id, spec), view -> {
+                    Token token = view.token(id).orElseThrow();
+                    return new SignedToken(info(token), sign(keyring, view, token));
+                });
+        return spec.tenant() == null
+                ? create.get()
+                : requests.execute(
+                        () -> requests.read(view -> tenantTag(view, spec)).thenCompose(tag -> create.get()));
+    }
+
+    /** Without its rule, nothing would isolate the nodes of a tenant. */
+    private static String tenantTag(FabricStateView view, CreateTokenRequest spec) {
+        String tag = tagOf(Objects.requireNonNull(spec.tenant()));
+        if (parseRole(spec.role()) != NodeRole.PEER) {
+            throw invalid("a tenant's join token can admit only peers; use the role 'peer'");
+        }
+        if (tags(spec).stream()
+                        .filter(each -> each.startsWith(TenantName.TAG_PREFIX))
+                        .count()
+                > 1) {
+            throw invalid("a node can belong to only one tenant; remove the tags that start with '"
+                    + TenantName.TAG_PREFIX + "'");
+        }
+        if (!TenantIsolationHandler.hasTenant(view.cluster().orElseThrow(), tag)) {
+            throw invalid("tenant " + spec.tenant() + " does not exist; create it first");
+        }
+        return tag;
+    }
+
+    private static String tagOf(String tenant) {
+        try {
+            return TenantName.toTag(tenant);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static SortedSet<String> tags(CreateTokenRequest spec) {
+        SortedSet<String> tags = toSet("tags", Objects.requireNonNullElse(spec.tags(), List.of()));
+        if (spec.tenant() != null) {
+            tags.add(tagOf(spec.tenant()));
+        }
+        return tags;
+    }
+
+    public CompletionStage<TokenInfo> revoke(Actor actor, RequestId request, TokenId token, boolean cascade) {
+        Command revoke = new RevokeToken(token, cascade);
+        return requests.write(
+                actor,
+                request,
+                () -> revoke,
+                view -> view.token(token)
+                        .map(this::info)
+                        .orElseThrow(() -> RequestExecutor.rejection(
+                                ProblemType.TOKEN_UNKNOWN,
+                                "token " + token + " was revoked, and has since been deleted")));
+    }
+
+    private TokenInfo info(Token token) {
+        return token.toInfo(fabric.time());
+    }
+
+    public static String sign(ClusterKeyring keyring, FabricStateView view, Token token) {
+        List<String> managers = view.managers().stream()
+                .filter(Node::isActive)
+                .map(Node::services)
+                .filter(Objects::nonNull)
+                .map(ManagerEndpoints::api)
+                .toList();
+        return keyring.tokens()
+                .sign(new JoinToken(
+                        keyring.cluster(),
+                        token.id(),
+                        token.role(),
+                        token.notBefore(),
+                        token.expires(),
+                        keyring.pin(),
+                        managers,
+                        view.cluster().map(Cluster::pools).orElse(List.of()),
+                        token.ephemeral()));
+    }
+
+    private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
+
+        return new CreateToken(
+                id,
+                parseRole(spec.role()),
+                spec.notBefore(),
+                spec.ttlSeconds() == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", spec.ttlSeconds()),
+                Objects.requireNonNullElse(spec.uses(), 1),
+                tags(spec),
+                spec.address(),
+                Boolean.TRUE.equals(spec.ephemeral()),
+                Boolean.TRUE.equals(spec.needsApproval()),
+                spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()),
+                spec.name(),
+                spec.description(),
+                spec.owner(),
+                spec.groups() == null ? null : toSet("groups", spec.groups()));
+    }
+
+    private static SortedSet<String> toSet(String field, List<String> values) {
+        if (values.stream().anyMatch(Objects::isNull)) {
+            throw invalid("field '" + field + "': each entry must be a string");
+        }
+        return new TreeSet<>(values);
+    }
+
+    private static NodeRole parseRole(@Nullable String role) {
+        try {
+            return NodeRole.parse(Objects.toString(role, ""));
+        } catch (IllegalArgumentException e) {
+            throw invalid("field 'role': " + e.getMessage());
+        }
+    }
+
+    private static Duration positiveDuration(String field, long seconds) {
+        if (seconds < 1 || seconds > MAX_SECONDS) {
+            throw invalid("field '" + field + "' must be between 1 and " + MAX_SECONDS + " seconds");
+        }
+        return Duration.ofSeconds(seconds);
+    }
+
+    private static CommandRejectedException invalid(String message) {
+        return RequestExecutor.rejection(ProblemType.INVALID, message);
+    }
+}

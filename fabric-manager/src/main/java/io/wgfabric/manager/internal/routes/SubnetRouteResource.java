@@ -1,0 +1,80 @@
+package io.wgfabric.manager.internal.routes;
+
+import static io.wgfabric.manager.internal.nodes.NodeResource.NODE_ID;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ITSELF;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.client.internal.nodes.NodeMessages.SetHubRequest;
+import io.wgfabric.core.internal.nodes.NodeService;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
+import java.util.List;
+
+/** REST endpoints for the traffic that a node forwards: subnet routes, and the role of a hub. */
+public final class SubnetRouteResource {
+    private final NodeResource nodeResource;
+    private final NodeService nodes;
+
+    public SubnetRouteResource(NodeResource nodeResource, NodeService nodes) {
+        this.nodeResource = nodeResource;
+        this.nodes = nodes;
+    }
+
+    public List<ApiRoute> routes() {
+        return List.of(
+                route(PUT, "/v1/nodes/{id}/hub", this::setHub, OPERATOR, MANAGER)
+                        .named(ApiTag.NODES, "setNodeHub")
+                        .describedAs("Sets whether a node is a hub, which forwards traffic"
+                                + " between nodes that have no tunnel to each other.")
+                        .parameter(NODE_ID)
+                        .accepts(SetHubRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/advertised-routes", this::advertiseRoutes, ITSELF)
+                        .named(ApiTag.AGENT, "advertiseRoutes")
+                        .describedAs("Sets the subnet routes that a node advertises.")
+                        .parameter(NODE_ID)
+                        .accepts(SetRoutesRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/routes", this::approveRoutes, OPERATOR, MANAGER)
+                        .named(ApiTag.NODES, "approveRoutes")
+                        .describedAs("Replaces the approved subset of a node's advertised subnet routes.")
+                        .parameter(NODE_ID)
+                        .query(
+                                "same-site",
+                                boolean.class,
+                                "Make the node a standby router for subnets that another node already routes.")
+                        .accepts(SetRoutesRequest.class)
+                        .conditional()
+                        .returns(NodeInfo.class));
+    }
+
+    private void setHub(RestExchange exchange) {
+        SetHubRequest body = exchange.parseBody(SetHubRequest.class);
+        nodeResource.change(exchange, (actor, request, node) -> nodes.setHub(actor, request, node, body.hub()));
+    }
+
+    private void advertiseRoutes(RestExchange exchange) {
+        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
+        nodeResource.update(
+                exchange,
+                node -> node.routing().advertised().equals(body.routes()),
+                node -> new AdvertiseRoutes(node, body.routes()));
+    }
+
+    private void approveRoutes(RestExchange exchange) {
+        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
+        boolean sameSite = exchange.booleanParam("same-site");
+        String ifMatch = exchange.ifMatch();
+        nodeResource.change(
+                exchange,
+                (actor, request, node) -> nodes.approveRoutes(actor, request, node, body.routes(), sameSite, ifMatch));
+    }
+}

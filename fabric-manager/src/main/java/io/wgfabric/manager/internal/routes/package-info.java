@@ -1,0 +1,5 @@
+/** Subnet routes, exit nodes and hubs. */
+@NullMarked
+package io.wgfabric.manager.internal.routes;
+
+import org.jspecify.annotations.NullMarked;
