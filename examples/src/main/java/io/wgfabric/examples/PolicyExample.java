@@ -13,9 +13,10 @@ public final class PolicyExample {
             new TestPeer("web-1").join(fabric);
             new TestPeer("db").join(fabric);
             fabric.policy().update(policy -> policy.allow("node:web-1", "node:db", "tcp/5432"));
-            System.out.println(
-                    fabric.policy().explain("web-1", "db", "tcp/5432").allowed());
-            System.out.println(fabric.policy().explain("web-1", "db", "tcp/22").allowed());
+            var database = fabric.policy().explain("web-1", "db", "tcp/5432");
+            var ssh = fabric.policy().explain("web-1", "db", "tcp/22");
+            System.out.println(database.allowed());
+            System.out.println(ssh.allowed());
         }
     }
 }

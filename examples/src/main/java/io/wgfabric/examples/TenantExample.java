@@ -12,8 +12,8 @@ public final class TenantExample {
         try (Fabric fabric = InMemoryFabric.start()) {
             fabric.tenants().create("acme");
             var issued = fabric.tokens().issue(token -> token.tenant("acme"));
-            System.out.println(
-                    new TestPeer("box-1").join(fabric, issued.token()).tags());
+            var node = new TestPeer("box-1").join(fabric, issued.token());
+            System.out.println(node.tags());
         }
     }
 }

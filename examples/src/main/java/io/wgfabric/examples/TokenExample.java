@@ -14,8 +14,8 @@ public final class TokenExample {
             var issued = order.tokens().issue(token -> token.tags("edge"));
             var repeated = order.tokens().issue(token -> token.tags("edge"));
             System.out.println("same token: " + issued.token().equals(repeated.token()));
-            System.out.println(
-                    new TestPeer("box-1").join(fabric, issued.token()).tags());
+            var node = new TestPeer("box-1").join(fabric, issued.token());
+            System.out.println(node.tags());
         }
     }
 }

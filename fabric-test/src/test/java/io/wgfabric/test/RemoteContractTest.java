@@ -6,7 +6,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 
 @Tag("slow")
-final class RemoteContractTest extends FabricContract {
+final class RemoteContractTest extends FabricContractTest {
     private static final ServedManager MANAGER = new ServedManager();
     private static final Fabric FABRIC = MANAGER.remote();
 

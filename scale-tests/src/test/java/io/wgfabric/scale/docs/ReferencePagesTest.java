@@ -58,7 +58,7 @@ final class ReferencePagesTest {
         Stream<String> inCode = RepositoryFiles.list(ROOT).stream()
                 .filter(file -> ROOT.relativize(file)
                         .toString()
-                        .matches("((fabric-\\w+|javalin-adapter)/src/main|deploy)/.*\\.(java|go)"))
+                        .matches("((fabric-\\w+(/netstack)?|javalin-adapter)/src/main|deploy)/.*\\.(java|go)"))
                 .flatMap(file -> settingsInCode(RepositoryFiles.read(file)));
         Stream<String> inScripts = SCRIPTS.stream()
                 .flatMap(script -> find("\\$\\{?(FABRIC_\\w+)", RepositoryFiles.read(ROOT.resolve(script))));

@@ -83,9 +83,9 @@ import org.junit.jupiter.api.function.Executable;
  * which the nodes and the policy are removed after each test. A name that a test has assigned stays
  * protected, so a node whose token has no name needs one that no other test uses.
  */
-abstract class FabricContract extends FabricTestBase {
+abstract class FabricContractTest extends FabricTestBase {
 
-    FabricContract(Fabric fabric, Fabric local) {
+    FabricContractTest(Fabric fabric, Fabric local) {
         super(fabric, local);
     }
 
