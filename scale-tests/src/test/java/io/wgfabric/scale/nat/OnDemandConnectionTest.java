@@ -213,7 +213,16 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         await("a tunnel to a manager", () -> managerIds.stream().anyMatch(a.activeConnections()::containsKey));
 
         a.host().nft("delete table inet lab-api");
-        assertTrue(Await.poll(Duration.ofMinutes(3), () -> a.activeConnections().isEmpty()));
+        // The manager closes the unused connection after its idle timeout, which wakes the tunnel one last time.
+        Await.until(
+                "the connections through the overlay to close",
+                Duration.ofMinutes(3),
+                () -> a.runChecked("ss", "-Htn", "src", a.v4().toString()).out().isBlank());
+        Await.until(
+                "the tunnel to stay idle",
+                Duration.ofMinutes(2),
+                () -> !Await.poll(
+                        OBSERVATION_PERIOD, () -> !a.activeConnections().isEmpty()));
     }
 
     @Test
