@@ -44,6 +44,7 @@ open module io.wgfabric.api {
             io.wgfabric.manager;
     exports io.wgfabric.api.internal.schema to
             io.wgfabric.client,
+            io.wgfabric.core,
             io.wgfabric.manager,
             io.wgfabric.protocol;
     exports io.wgfabric.api.internal.state to

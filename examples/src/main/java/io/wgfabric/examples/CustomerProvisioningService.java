@@ -68,6 +68,8 @@ final class CustomerProvisioningService {
      * any member.
      */
     String sell(String customer, String order, int boxes) {
+        // Tenants need an access policy. This creates one without rules, and leaves an existing one as it is.
+        fabric.policy().update(policy -> policy);
         fabric.tenants().create(customer);
         return fabric.withIdempotencyKey("order-" + order)
                 .tokens()

@@ -10,10 +10,11 @@ public final class TenantExample {
 
     public static void main(String[] arguments) {
         try (Fabric fabric = InMemoryFabric.start()) {
+            fabric.policy().update(policy -> policy.allow("tenant:*", "tag:api", "tcp/443"));
             fabric.tenants().create("acme");
             var issued = fabric.tokens().issue(token -> token.tenant("acme"));
             var node = new TestPeer("box-1").join(fabric, issued.token());
-            System.out.println(node.tags());
+            System.out.println(node.name());
         }
     }
 }

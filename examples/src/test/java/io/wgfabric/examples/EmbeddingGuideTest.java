@@ -54,6 +54,7 @@ class EmbeddingGuideTest {
     private static final String EMBED_TUTORIAL = "docs/tutorials/embed.md";
     private static final String PEER_TUTORIAL = "docs/tutorials/java-peer.md";
     private static final String TESTCONTAINERS_TUTORIAL = "docs/tutorials/testcontainers.md";
+    private static final String SAAS_TUTORIAL = "docs/tutorials/saas.md";
     private static final String REFERENCE = "docs/reference/java-api.md";
 
     /** Matches a link to an example's source file, or a Java or output block. */
@@ -146,6 +147,22 @@ class EmbeddingGuideTest {
     }
 
     @Test
+    void saasTutorialQuotesItsProgram() throws IOException {
+        String source = stripIndentation(read("examples/src/main/java/io/wgfabric/examples/SaasExample.java"));
+        List<String> blocks = codeBlocks(SAAS_TUTORIAL, "java");
+        assertFalse(blocks.isEmpty());
+        blocks.forEach(block -> assertTrue(source.contains(stripIndentation(block)), block));
+    }
+
+    @Test
+    @Tag("embedding")
+    void saasTutorialPrintsDocumentedOutput() throws IOException {
+        // Unlike the tutorial's project, this module has Logback, which logs to standard output.
+        String output = run(SaasExample.class.getName()).replaceAll("(?m)^\\d\\d:\\d\\d:\\d\\d\\..*\n", "");
+        assertEquals(String.join("", codeBlocks(SAAS_TUTORIAL, "text")), output);
+    }
+
+    @Test
     void tutorialProgramCompiles(@TempDir Path directory) throws IOException {
         Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
         String[] arguments = {"-proc:none", "-cp", System.getProperty("java.class.path"), source.toString()};
@@ -234,6 +251,7 @@ class EmbeddingGuideTest {
         for (String tutorial : List.of(EMBED_TUTORIAL, PEER_TUTORIAL, TESTCONTAINERS_TUTORIAL)) {
             assertEquals(List.of(BuildVersion.text()), findAll(dependency, onlyBlock(tutorial, "xml")), tutorial);
         }
+        assertEquals(Set.of(BuildVersion.text()), Set.copyOf(findAll(dependency, onlyBlock(SAAS_TUTORIAL, "xml"))));
         assertTrue(read("examples/orders/pom.xml").contains("<version>" + SpringBootVersion.getVersion() + "<"));
         assertTrue(read(REFERENCE).contains("the version is `" + BuildVersion.text() + "`"));
     }

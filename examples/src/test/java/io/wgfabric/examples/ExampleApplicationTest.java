@@ -23,9 +23,10 @@ class ExampleApplicationTest {
     private static void assertSellsBox(ExampleApplicationDriver driver, NodeDriver member, Path directory)
             throws IOException {
         FakeJoiningPeer.join(directory, "box-1", driver.sell(member, "acme", "4711", 1));
-        assertEquals("box-1", driver.boxes(member, "acme").at("/0/name").asString());
+        assertEquals("box-1.acme", driver.boxes(member, "acme").at("/0/name").asString());
         String address = driver.boxes(member, "acme").at("/0/addresses/0").asString();
         assertTrue(address.startsWith("10.120.0."));
+        driver.sell(member, "globex", "4712", 1);
         assertEquals(0, driver.boxes(member, "globex").size());
         assertTrue(driver.request(member, "wrong key", "GET", "acme/boxes")
                 .reason()

@@ -76,7 +76,7 @@ class ExampleEndToEndTest {
         ParallelTaskRunner.map(tenantBoxes, box -> {
             assertEquals(Set.copyOf(foreignAddresses), box.machine().unreachable(foreignAddresses));
             String status = box.runCli("peer", "status", "-o", "json").toString();
-            foreignBoxes.forEach(other -> assertFalse(status.contains("\"" + other.name() + "\""), status));
+            foreignBoxes.forEach(other -> assertFalse(status.contains("\"" + other.name() + "."), status));
             return box;
         });
     }

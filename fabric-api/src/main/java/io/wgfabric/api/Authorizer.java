@@ -2,6 +2,7 @@ package io.wgfabric.api;
 
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A hook through which an application can veto commands. It is called before a command is proposed, whether the command
@@ -17,8 +18,14 @@ public interface Authorizer {
      *     {@code remove-node}
      * @param subject the ID of the affected token or node, or another subject as in the audit log
      * @param tags the current tags of that token or node, plus any that the command would add
+     * @param tenant the tenant of that token or node, or the one that the command changes; null for none
      */
-    record AuthorizationRequest(Actor actor, String action, String subject, Set<String> tags) {
+    record AuthorizationRequest(
+            Actor actor,
+            String action,
+            String subject,
+            Set<String> tags,
+            @Nullable String tenant) {
         public AuthorizationRequest {
             tags = Set.copyOf(tags);
         }

@@ -19,6 +19,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.policy.PolicySelector;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -129,13 +130,31 @@ class ApiValueTypesTest {
     }
 
     @Test
+    void nodeNameHasATenantOnlyIfItIsParsedOrGivenOne() {
+        assertEquals(new NodeName("db-1", "acme"), NodeName.parse("db-1.acme"));
+        assertThrows(IllegalArgumentException.class, () -> new NodeName("db-1.acme"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tenant:*", "tenant:acme", "tenant:*/tag:a/b", "tenant:acme/tag:web", "node:db-1.acme"})
+    void selectorForTenantsKeepsItsText(String text) {
+        assertEquals(text, PolicySelector.parse(text).toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tenant:", "tenant:A", "tenant:a/*", "tenant:a/role:peer", "tag:tenant:a", "node:db.*"})
+    void rejectsMalformedSelectorForTenants(String text) {
+        assertThrows(IllegalArgumentException.class, () -> PolicySelector.parse(text));
+    }
+
+    @Test
     void nodeIdEncodesItsBits() {
         assertEquals(NodeId.parse(NodeId.of(-1).text()), NodeId.of(-1));
         assertEquals("n-0000000000001", NodeId.of(1).text());
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "-a", "a-", "A", "a.b", "a_b", "ä"})
+    @ValueSource(strings = {"", "-a", "a-", "A", "a.b.c", "a.", ".a", "a.B", "a.wgf-search", "a_b", "ä"})
     void rejectsNodeNameThatIsNotDnsLabel(String text) {
         assertThrows(IllegalArgumentException.class, () -> NodeName.parse(text));
     }

@@ -24,6 +24,7 @@ import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.policy.AccessPolicyCommand;
 import io.wgfabric.cli.services.ServiceCommand;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.tenants.TenantCommand;
 import io.wgfabric.cli.tokens.TokenCommand;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.io.PrintStream;
@@ -67,6 +68,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     AccessPolicyCommand.class,
     DnsCommand.class,
     ServiceCommand.class,
+    TenantCommand.class,
     ApplyCommand.class,
     ApplyCommand.ExportCommand.class,
     ClusterStatusCommand.class,

@@ -25,6 +25,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.codec.StateCodec;
@@ -35,10 +36,13 @@ import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.managers.LeaderControlLoop;
 import io.wgfabric.core.internal.nodes.NodeJoinService;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.service.CoreServices;
+import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -55,7 +59,9 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AutoClose;
@@ -315,14 +321,7 @@ class EmbeddedFabricTest {
     @Test
     void offlineEphemeralNodeIsReplacedOnlyByJoinThatIsAdmitted() {
         var tracker = new NodePresenceTracker(() -> now);
-        NodeJoinService admission = new NodeJoinService(
-                fabric.fabric(),
-                fabric.keyring(),
-                fabric.netmaps(),
-                new RejectedRequestAuditor(),
-                view -> Bytes.of(new byte[32]),
-                InstantSource.system(),
-                tracker);
+        NodeJoinService admission = admission(tracker);
         NodeName name = new NodeName("worker");
         var token = issue(
                 "named",
@@ -348,6 +347,52 @@ class EmbeddedFabricTest {
 
         assertThrows(CompletionException.class, usedUp::join);
         assertEquals(replacement.node().id(), view().node(name).orElseThrow().id());
+    }
+
+    @Test
+    void offlineEphemeralNodeIsReplacedOnlyWithinItsTenant() {
+        var tracker = new NodePresenceTracker(() -> now);
+        NodeJoinService admission = admission(tracker);
+        TestStateMachine.submitTo(
+                fabric.fabric(), TestStateMachine.SYSTEM, "policy", new SetPolicy(AccessPolicy.EMPTY));
+        Map<String, String> tokens = new HashMap<>();
+        Map<String, NodeId> nodes = new HashMap<>();
+        for (String tenant : List.of("acme", "globex")) {
+            TestStateMachine.submitTo(fabric.fabric(), TestStateMachine.SYSTEM, tenant, new CreateTenant(tenant));
+            String token = issue(
+                            "for-" + tenant,
+                            CreateTokenRequest.builder()
+                                    .tenant(tenant)
+                                    .uses(2)
+                                    .ephemeral()
+                                    .build())
+                    .text();
+            tokens.put(tenant, token);
+            nodes.put(tenant, join(request(token, "worker", "j1")).node().id());
+        }
+        NodeId replaced = Objects.requireNonNull(nodes.get("acme"));
+        now = tracker.silentSince(replaced).plus(Lease.forCluster(3).ttl());
+        tracker.update(view().nodes());
+
+        JoinResponse replacement = admission
+                .join(request(Objects.requireNonNull(tokens.get("acme")), "worker", "j2"), "192.0.2.1")
+                .toCompletableFuture()
+                .join();
+
+        assertEquals("worker.acme", replacement.node().name().text());
+        assertTrue(view().node(replaced).isEmpty());
+        assertEquals(nodes.get("globex"), view().nodesOf("globex").get(0).id());
+    }
+
+    private NodeJoinService admission(NodePresenceTracker tracker) {
+        return new NodeJoinService(
+                fabric.fabric(),
+                fabric.keyring(),
+                fabric.netmaps(),
+                new RejectedRequestAuditor(),
+                view -> Bytes.of(new byte[32]),
+                InstantSource.system(),
+                tracker);
     }
 
     private ReplicatedLog log() {

@@ -113,6 +113,7 @@ public final class FabricPeer implements Closeable {
         List<FabricPeer> peers = RUNNING.stream()
                 .filter(peer -> name == null
                         || peer.name().text().equals(name)
+                        || peer.name().label().equals(name)
                         || peer.id().text().equals(name)
                         || peer.initialId.text().equals(name))
                 .toList();
@@ -254,8 +255,8 @@ public final class FabricPeer implements Closeable {
     /**
      * Like {@link #expose(int, InetSocketAddress)}, but starts each connection with a PROXY protocol v2 header, which nginx
      * and HAProxy can read. It has the overlay addresses and these TLVs of the {@linkplain #caller(Socket) caller}, unless
-     * they are empty: 0xE0 ID, 0xE1 name if it is approved, 0xE2 tags, 0xE3 user and 0xE4 groups. Values are UTF-8 and
-     * separated by commas, with {@code %2C} for a comma and {@code %25} for a percent sign.
+     * they are empty: 0xE0 ID, 0xE1 name if it is approved, 0xE2 tags, 0xE3 user, 0xE4 groups and 0xE5 tenant. Values are
+     * UTF-8 and separated by commas, with {@code %2C} for a comma and {@code %25} for a percent sign.
      *
      * <p>Any process that can connect to the server can send such a header. Trust it only where no other process can, as on
      * the loopback interface of a pod.

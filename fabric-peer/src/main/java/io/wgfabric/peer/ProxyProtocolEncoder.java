@@ -25,6 +25,7 @@ final class ProxyProtocolEncoder {
     private static final int TAGS = 0xe2;
     private static final int USER = 0xe3;
     private static final int GROUPS = 0xe4;
+    private static final int TENANT = 0xe5;
 
     private ProxyProtocolEncoder() {}
 
@@ -45,6 +46,7 @@ final class ProxyProtocolEncoder {
             writeField(out, TAGS, caller.tags());
             writeField(out, USER, caller.user().stream().toList());
             writeField(out, GROUPS, caller.groups());
+            writeField(out, TENANT, caller.tenant().stream().toList());
         }
         if (body.size() > MAX_BODY_BYTES) {
             throw new IOException("the caller has too many groups for a PROXY protocol header");

@@ -36,10 +36,20 @@ public record RemoteNode(
         this(id, name, nameApproved, tags, Optional.empty(), Set.of());
     }
 
-    /** Returns the tags, owner and groups as an access policy writes them, such as {@code tag:web}. */
+    /** Returns the node's tenant, which comes from its join token. It is reliable even if the name is not approved. */
+    public Optional<String> tenant() {
+        return Optional.ofNullable(name.tenant());
+    }
+
+    /**
+     * Returns the tenant, tags, owner and groups as the cluster's policy writes them, such as {@code tag:web}. The same tag
+     * on the node of a tenant is {@code tenant:acme/tag:web}, so that it grants nothing that is meant for your own nodes.
+     */
     public Set<String> selectors() {
         Set<String> selectors = new TreeSet<>();
-        tags.forEach(tag -> selectors.add("tag:" + tag));
+        tenant().ifPresent(tenant -> selectors.add("tenant:" + tenant));
+        String scope = tenant().map(tenant -> "tenant:" + tenant + "/").orElse("");
+        tags.forEach(tag -> selectors.add(scope + "tag:" + tag));
         user.ifPresent(owner -> selectors.add("user:" + owner));
         groups.forEach(group -> selectors.add("group:" + group));
         return Collections.unmodifiableSet(selectors);

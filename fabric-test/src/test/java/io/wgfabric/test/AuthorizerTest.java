@@ -12,6 +12,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.rest.InProcessTransport;
 import java.io.IOException;
@@ -63,11 +64,23 @@ final class AuthorizerTest {
 
     @Test
     void decidesByTags() {
-        List.of("paid", "unpaid").forEach(fabric.tenants()::create);
-        String unpaid = fabric.tokens().issue(token -> token.tenant("unpaid")).token();
-        decision = request -> CompletableFuture.completedFuture(!request.tags().contains("tenant:unpaid"));
+        String unpaid = fabric.tokens().issue(token -> token.tags("unpaid")).token();
+        decision = request -> CompletableFuture.completedFuture(!request.tags().contains("unpaid"));
 
         assertDenied(() -> new TestPeer("box-1").join(fabric, unpaid));
+        assertDenied(() -> fabric.tokens().issue(token -> token.tags("unpaid")));
+        assertEquals("box-2", new TestPeer("box-2").join(fabric).name().text());
+    }
+
+    @Test
+    void decidesByTenant() {
+        fabric.policy().set(AccessPolicy.EMPTY);
+        List.of("paid", "unpaid").forEach(fabric.tenants()::create);
+        String unpaid = fabric.tokens().issue(token -> token.tenant("unpaid")).token();
+        decision = request -> CompletableFuture.completedFuture(!"unpaid".equals(request.tenant()));
+
+        assertDenied(() -> new TestPeer("box-1").join(fabric, unpaid));
+        assertDenied(() -> fabric.tenants().remove("unpaid"));
         assertDenied(() -> fabric.tokens().issue(token -> token.tenant("unpaid")));
         new TestPeer("box-2")
                 .join(
@@ -75,7 +88,8 @@ final class AuthorizerTest {
                         fabric.tokens().issue(token -> token.tenant("paid")).token());
 
         assertEquals(
-                List.of("box-2", "manager"), FabricTestBase.names(fabric.nodes().list()));
+                List.of("box-2.paid", "manager"),
+                FabricTestBase.names(fabric.nodes().list()));
         assertTrue(InProcessTransport.contextOf(fabric).rejections().pendingCount() > 0);
     }
 

@@ -24,7 +24,6 @@ import io.wgfabric.api.audit.ChangeEvent;
 import io.wgfabric.api.audit.EventBatch;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.configs.NodeConfig;
 import io.wgfabric.api.devices.GatewayChange;
@@ -54,6 +53,7 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicyApi;
 import io.wgfabric.api.policy.PolicyStatus;
 import io.wgfabric.api.services.ServiceInfo;
+import io.wgfabric.api.tenants.TenantInfo;
 import io.wgfabric.api.tokens.TokenApi;
 import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.client.ConfigVerifier;
@@ -95,8 +95,9 @@ abstract class FabricContractTest extends FabricTestBase {
     @AfterEach
     void removeNodesAndPolicy() {
         peers().forEach(node -> fabric.nodes().remove(node.id().text()));
+        fabric.tenants().list().forEach(tenant -> fabric.tenants().remove(tenant.name()));
         if (fabric.policy().get().policy() != null) {
-            fabric.policy().mergingTenants().remove();
+            fabric.policy().remove();
         }
     }
 
@@ -484,53 +485,74 @@ abstract class FabricContractTest extends FabricTestBase {
     }
 
     @Test
-    void tenantsDoNotSeeEachOther() {
-        NodeInfo first = joinTenant("acme", "acme-1");
-        joinTenant("acme", "acme-2");
-        joinTenant("globex", "globex-1");
+    void tenantsHaveTheirOwnNamesAndDoNotSeeEachOther() {
+        fabric.policy().set(AccessPolicy.EMPTY.allowAllPorts("*", "*"));
+        join("raspberrypi");
+        NodeInfo acme = joinTenant("acme", "raspberrypi");
+        NodeInfo globex = joinTenant("globex", "raspberrypi");
+        joinTenant("acme", "camera");
 
-        assertEquals(List.of("acme-2"), peerNames(config(first)));
-        assertEquals(List.of("acme-1", "acme-2"), names(fabric.tenants().nodes("acme")));
-        FabricException merge =
-                assertThrows(FabricException.class, () -> fabric.policy().remove());
-        assertProblem(merge.type(), "policy().mergingTenants()", merge);
+        assertEquals(List.of("camera.acme"), peerNames(config(acme)));
+        assertEquals(List.of(), peerNames(config(globex)));
+        assertEquals(
+                List.of("camera.acme", "raspberrypi.acme"),
+                names(fabric.tenants().nodes("acme")));
+        assertEquals(globex.id(), fabric.nodes().get("raspberrypi.globex").id());
+        assertEquals(
+                "raspberrypi.acme and raspberrypi.globex belong to different tenants",
+                fabric.policy()
+                        .explain("raspberrypi.acme", "raspberrypi.globex", "icmp")
+                        .reason());
     }
 
     @Test
-    void concurrentlyCreatedTenantsEachGetOneRule() {
-        runConcurrently(12, number -> fabric.tenants().create("t" + number % 6));
+    void tenantIsListedUntilItIsRemovedWithItsNodesAndTokens() {
+        NodeInfo box = joinTenant("acme", "box");
+        runConcurrently(6, number -> fabric.tenants().create("t" + number % 2));
+        TokenInfo token =
+                fabric.tokens().issue(options -> options.tenant("acme")).info();
+        assertEquals(
+                List.of("acme", "t0", "t1"),
+                fabric.tenants().list().stream().map(TenantInfo::name).toList());
+        assertEquals("acme", token.tenant());
+        assertEquals(
+                "acme",
+                fabric.nodes()
+                        .setTags("box.acme", List.of("camera"))
+                        .enrollment()
+                        .tenant());
+        assertFails(INVALID, "needs an access policy", () -> fabric.policy().remove());
 
-        assertEquals(6, rules().size());
-    }
+        fabric.tenants().remove("acme");
 
-    @Test
-    void issuingATokenNeverChangesThePolicy() {
         assertFails(
-                INVALID,
+                ProblemType.NOT_FOUND,
+                "see tenants().list()",
+                () -> fabric.tenants().get("acme"));
+        assertEquals(
+                "removed", fabric.nodes().getIncludingRemoved(box.id().text()).status());
+        assertEquals("revoked", fabric.tokens().get(token.id().text()).info().state());
+    }
+
+    @Test
+    void issuingATokenNeverChangesAPolicy() {
+        assertFails(
+                ProblemType.NOT_FOUND,
                 "tenant initech does not exist",
                 () -> fabric.tokens().issue(token -> token.tenant("initech")));
         assertNull(fabric.policy().get().policy());
-
-        fabric.tenants().create("initech");
+        joinTenant("initech", "a");
+        TenantInfo limited = fabric.tenants().setPolicy("initech", AccessPolicy.EMPTY.allow("*", "*", "tcp/443"));
         PolicyStatus before = fabric.policy().get();
-        assertEquals(
-                Set.of("tenant:initech"),
-                fabric.tokens().issue(token -> token.tenant("initech")).info().tags());
+
+        joinTenant("initech", "b");
+
+        assertEquals(limited, fabric.tenants().get("initech"));
         assertEquals(before, fabric.policy().get());
-    }
-
-    @Test
-    void tenantTokenAdmitsOnlyItsOwnPeers() {
-        fabric.tenants().create("acme");
-
-        assertFails(
-                INVALID,
-                "only peers",
-                () -> fabric.tokens().issue(token -> token.tenant("acme").role(NodeRole.MGMT)));
-        assertFails(
-                INVALID,
-                "only one tenant",
-                () -> fabric.tokens().issue(token -> token.tenant("acme").tags("tenant:globex")));
+        assertTrue(fabric.policy().explain("a.initech", "b.initech", "tcp/443").allowed());
+        assertEquals(
+                "no rule of tenant initech allows tcp/22 from a.initech to b.initech",
+                fabric.policy().explain("a.initech", "b.initech", "tcp/22").reason());
     }
 
     private TokenApi.IssuedToken issueFor(String user) {
@@ -838,11 +860,11 @@ abstract class FabricContractTest extends FabricTestBase {
         RecordingListener<NodeConfig> own = watchConfig(joinTenant("acme", "own-1"));
         RecordingListener<NodeConfig> foreign = watchConfig(joinTenant("globex", "foreign-1"));
 
-        fabric.nodes().rename("foreign-1", "foreign-2");
-        assertEquals("foreign-2", foreign.next().name().text());
-        fabric.nodes().rename("own-1", "own-2");
+        fabric.nodes().rename("foreign-1.globex", "foreign-2");
+        assertEquals("foreign-2.globex", foreign.next().name().text());
+        fabric.nodes().rename("own-1.acme", "own-2");
 
-        assertEquals("own-2", own.next().name().text());
+        assertEquals("own-2.acme", own.next().name().text());
     }
 
     @Test

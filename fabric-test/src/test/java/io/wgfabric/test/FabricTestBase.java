@@ -124,6 +124,7 @@ abstract class FabricTestBase {
     }
 
     final NodeInfo joinTenant(String tenant, String name) {
+        fabric.policy().update(policy -> policy);
         fabric.tenants().create(tenant);
         return new TestPeer(name)
                 .join(

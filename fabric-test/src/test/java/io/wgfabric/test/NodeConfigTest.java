@@ -111,10 +111,8 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     }
 
     @Test
-    void refusesWgQuickForEveryNodeOnceThereAreTenants() {
-        NodeInfo outsider = join("outsider");
-        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "tenants", joinTenant("acme", "box"));
-        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "tenants", outsider);
+    void refusesWgQuickForTheNodeOfATenant() {
+        assertNoWgQuick(ProblemType.NODE_WRONG_STATE, "access policy", joinTenant("acme", "box"));
     }
 
     @Test

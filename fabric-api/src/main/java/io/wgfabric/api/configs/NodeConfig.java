@@ -70,7 +70,7 @@ public interface NodeConfig {
      * @throws IllegalArgumentException unless the path is absolute and has at most 256 characters of {@code A-Z a-z 0-9
      *     . _ - /}
      * @throws FabricException with {@code NODE_WRONG_STATE} if the node needs an agent, because the cluster has
-     *     an access policy, tenants or pre-shared keys, or the node forwards traffic or did not join with
+     *     an access policy or pre-shared keys, or the node forwards traffic or did not join with
      *     {@code nodes().joinPlain}; with {@code ROTATION_WRONG_PHASE}
      *     while the node or a node that it knows is rotating its keys
      */

@@ -88,6 +88,12 @@ public final class ClusterLimits {
     /** The maximum number of retained access policy versions, including the active one. */
     public static final int MAX_POLICY_VERSIONS = 10;
 
+    /** The maximum number of tenants. */
+    public static final int MAX_TENANTS = 100_000;
+
+    /** The maximum total number of sources and destinations in the policy of one tenant. */
+    public static final int MAX_TENANT_SELECTORS = 200;
+
     /** The maximum number of custom DNS records. */
     public static final int MAX_DNS_RECORDS = 1_000;
 

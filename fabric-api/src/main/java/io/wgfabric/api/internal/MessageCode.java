@@ -106,14 +106,14 @@ public enum MessageCode {
     JWT_ACCEPTED("join rule %s accepted the subject %s"),
     DESCRIPTION_INVALID("a description or reason must be 1 to %s printable characters"),
     GRANT_DURATION_INVALID("the duration must be from 1 second to %s days"),
-    TAG_RESERVED("a tag must not start with user: or group:, which select the owners of nodes"),
+    TAG_RESERVED("a tag must not start with user:, group: or tenant:, which select the owners and tenants of nodes"),
     TAG_IS_PERMANENT("node %s already has the tag %s permanently; remove it first"),
     TAG_GRANTED("granted %s the tag %s until %s: %s"),
     TAG_GRANT_ENDED("the tag %s of %s has expired; it was granted by %s: %s"),
     CREDENTIAL_TAGS_INVALID(
             "only a credential with the role operator can be limited to tags, and it needs at least one"),
     CREDENTIAL_LIMITED_TO_TAGS(
-            "this credential can manage only unnamed tokens and nodes without an owner whose tags are all among %s"),
+            "this credential can manage only unnamed tokens and nodes without an owner or tenant whose tags are all among %s"),
 
     // Access policy
     POLICY_TOO_MANY_RULES("a policy can have at most %s rules and %s tests; use groups and tags to combine them"),
@@ -130,7 +130,7 @@ public enum MessageCode {
             "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s; use"
                     + " tags for large groups"),
     POLICY_TEST_EMPTY("test %s checks nothing; list ports under 'allow' or 'deny', and do not use an empty group"),
-    POLICY_MERGE_CONFIRMED("%s; confirmed that tenants may be merged"),
+
     POLICY_ABSENT("no policy: all traffic is allowed"),
     POLICY_CHANGED(
             "the policy has changed since you read it, and is now at version %s; review that version and try again"),
@@ -424,15 +424,23 @@ public enum MessageCode {
     DESTINATION_UNDERLAY("the underlay address of node %s"),
 
     // Tenants
-    HINT_CONFIRM_MERGE("to confirm, use 'fabric policy set' or 'revert' with --merge-tenants"),
-    TENANT_RULE_REMOVED("this change would remove the rule that isolates %s; %s"),
-    MEMBER_CONNECTS_TENANTS(
-            "%s would connect tenants; a member can have only one 'tenant:' tag, and a hub or exit node none"),
-    RULE_CONNECTS_TENANTS("after this change, %s of the access policy would allow traffic between tenants"
-            + " (an address of a pool can belong to any tenant); %s"),
-    HINT_RESTRICT_RULE("restrict that rule first"),
+    TENANT_NOT_FOUND("tenant %s does not exist; see 'fabric tenant list'"),
     TENANT_EXISTS("the tenant already exists"),
-    TENANT_ADDED("policy %s"),
+    TENANT_REMOVED("its tenant was removed"),
+    TENANT_LIMIT_REACHED("the cluster has reached its limit of %s tenants; remove one first"),
+    TENANT_NEEDS_POLICY("a cluster with tenants needs an access policy, because nodes filter no traffic without one;"
+            + " set a policy with the rules for your own nodes: fabric policy set FILE"),
+    TENANT_SUBDOMAIN_IN_USE("a tenant cannot share the subdomain %s with DNS records or an upstream DNS server,"
+            + " because its nodes have their names there; choose another name"),
+    TENANT_POLICY_INVALID("the policy of a tenant can have only rules, with at most %s selectors in all,"
+            + " each of them *, tag:NAME or node:NAME without the tenant; put other rules in the cluster's policy"),
+    TENANT_FEATURE_UNSUPPORTED(
+            "the nodes of a tenant are peers that cannot have an owner, advertise routes or be a hub;"
+                    + " use a node without a tenant for that"),
+    NAME_IN_OTHER_TENANT("the name %s is not in the node's tenant, which only its join token can set;"
+            + " use a name without a dot"),
+    POLICY_BETWEEN_TENANTS("only one of 'from' and 'to' can select the nodes of tenants, because tenants are isolated"
+            + " from each other; set the rules within a tenant with 'fabric tenant set-policy'"),
 
     // Join tokens
     TOKEN_EXPIRY_IN_PAST("the token's expiry time is in the past"),

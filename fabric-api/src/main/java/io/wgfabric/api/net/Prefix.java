@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * An IP network in CIDR notation (RFC 4632 section 3.1), with all host bits zero.
@@ -90,6 +91,19 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
 
     public boolean overlaps(Prefix other) {
         return contains(other.address) || other.contains(address);
+    }
+
+    /** Returns the fewest prefixes that cover this one without the given ranges, sorted. */
+    public List<Prefix> minus(Collection<Prefix> ranges) {
+        List<Prefix> overlapping = ranges.stream().filter(this::overlaps).toList();
+        if (overlapping.isEmpty()) {
+            return List.of(this);
+        }
+        return overlapping.stream().anyMatch(range -> range.contains(this))
+                ? List.of()
+                : Stream.of(address, at(size().shiftRight(1)))
+                        .flatMap(half -> new Prefix(half, length + 1).minus(overlapping).stream())
+                        .toList();
     }
 
     public BigInteger size() {

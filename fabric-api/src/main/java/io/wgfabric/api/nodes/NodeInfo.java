@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The JSON form is flat.
  *
  * @param id the node's permanent ID
- * @param name the node's unique name, which is also its DNS label
+ * @param name the node's unique name, which is also its DNS name. It is LABEL.TENANT for the node of a tenant
  * @param role whether the node is a manager, a peer or a device
  * @param addresses the overlay addresses, at most one per address family
  * @param lastSeen the time of the last heartbeat, by the responding manager's clock
@@ -160,6 +160,7 @@ public record NodeInfo(
      * @param joined when the node joined the cluster
      * @param selfNamed true if no operator has assigned or approved the node's name; otherwise absent
      * @param owner the user to whom the node belongs; absent if it has none
+     * @param tenant the tenant to which the node belongs; absent if it has none
      * @param tagGrants the tags that the node has only for a limited time; absent if there are none
      */
     public record JoinInfo(
@@ -170,6 +171,7 @@ public record NodeInfo(
             Instant joined,
             @Nullable Boolean selfNamed,
             @Nullable NodeOwner owner,
+            @Nullable String tenant,
             @AbsentIfEmpty List<TagGrant> tagGrants) {
         public JoinInfo {
             tagGrants = tagGrants == null ? List.of() : List.copyOf(tagGrants);

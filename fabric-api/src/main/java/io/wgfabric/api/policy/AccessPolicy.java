@@ -97,7 +97,7 @@ public record AccessPolicy(
         }
         for (int i = 0; i < tests().size(); i++) {
             AccessTest test = tests().get(i);
-            Optional<Message> error = undefinedGroupError(Stream.of(test.from(), test.to()));
+            Optional<Message> error = selectorError(List.of(test.from()), List.of(test.to()));
             if (error.isPresent()) {
                 return Optional.of(MessageCode.POLICY_PART_INVALID.with("test " + (i + 1), error.get()));
             }
@@ -121,7 +121,17 @@ public record AccessPolicy(
         if (rule.from().contains(PolicySelector.INTERNET)) {
             return Optional.of(MessageCode.POLICY_INTERNET_AS_SOURCE.with());
         }
-        return undefinedGroupError(Stream.concat(rule.from().stream(), rule.to().stream()));
+        return selectorError(rule.from(), rule.to());
+    }
+
+    private Optional<Message> selectorError(List<PolicySelector> from, List<PolicySelector> to) {
+        return selectsTenant(from) && selectsTenant(to)
+                ? Optional.of(MessageCode.POLICY_BETWEEN_TENANTS.with())
+                : undefinedGroupError(Stream.concat(from.stream(), to.stream()));
+    }
+
+    private boolean selectsTenant(List<PolicySelector> selectors) {
+        return expandGroups(selectors).stream().anyMatch(selector -> selector.tenant() != null);
     }
 
     private Optional<Message> undefinedGroupError(Stream<PolicySelector> selectors) {
@@ -164,7 +174,7 @@ public record AccessPolicy(
     public Stream<NodeName> nodeNames() {
         return grantingSelectors()
                 .filter(selector -> selector.kind() == PolicySelector.Kind.NODE)
-                .map(selector -> new NodeName(selector.value()));
+                .map(selector -> new NodeName(selector.value(), selector.tenant()));
     }
 
     private static boolean isValidGroupName(String name) {

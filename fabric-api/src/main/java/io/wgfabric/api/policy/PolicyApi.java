@@ -55,9 +55,6 @@ public interface PolicyApi {
     /** Returns a view whose changes fail with {@code PRECONDITION_FAILED} unless the policy has this {@link PolicyStatus#etag}. */
     PolicyApi ifMatch(String etag);
 
-    /** Returns a view whose changes may connect tenants, or remove the rule of a tenant. */
-    PolicyApi mergingTenants();
-
     /**
      * Explains whether a connection is allowed.
      *

@@ -3,6 +3,7 @@ package io.wgfabric.api.policy;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -27,10 +28,21 @@ import org.jspecify.annotations.Nullable;
  *   <li>any other word: the group with this name in the same policy
  * </ul>
  *
+ * <p>These selectors never match the nodes of a tenant. Only the following ones do:
+ *
+ * <ul>
+ *   <li>{@code tenant:acme}, {@code tenant:*}: the nodes of this tenant, or of any tenant
+ *   <li>{@code tenant:acme/tag:web}, <code>tenant:*&#47;tag:web</code>: those of them that have this tag
+ *   <li>{@code node:db-1.acme}: the node with this name
+ * </ul>
+ *
  * @param value the text after the colon for a tag, role, node, user or user group; the {@link Prefix} for a network; otherwise the whole
  *     text
+ * @param tenant the tenant among whose nodes the kind and value select, or {@code *} for all tenants; null for the nodes
+ *     without a tenant
  */
-public record PolicySelector(Kind kind, String value) implements Comparable<PolicySelector> {
+public record PolicySelector(
+        Kind kind, String value, @Nullable String tenant) implements Comparable<PolicySelector> {
     public enum Kind {
         ANY,
         INTERNET,
@@ -48,6 +60,28 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
 
     private static final Pattern GROUP_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_-]{0,62}");
     private static final String MANAGER = "manager";
+    private static final String ALL_TENANTS = "*";
+
+    /** @throws IllegalArgumentException if the tenant is invalid, or this kind of selector cannot have it */
+    public PolicySelector {
+        boolean allTenants = ALL_TENANTS.equals(tenant);
+        if (tenant != null && kind != Kind.ANY && kind != Kind.TAG && (kind != Kind.NODE || allTenants)) {
+            throw invalidFormat();
+        }
+        if (tenant != null && !allTenants) {
+            TenantName.requireValid(tenant);
+        }
+    }
+
+    /** Creates a selector that matches no node of a tenant. */
+    public PolicySelector(Kind kind, String value) {
+        this(kind, value, null);
+    }
+
+    /** Returns the selector for the node with a name. */
+    public static PolicySelector of(NodeName name) {
+        return new PolicySelector(Kind.NODE, name.label(), name.tenant());
+    }
 
     /**
      * Parses a selector such as {@code tag:web} or {@code 192.168.7.0/24}.
@@ -70,9 +104,10 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
                         requireValue(
                                 text,
                                 !value.isBlank()
-                                        && !isOwnerLabel(value)
+                                        && !isReservedTag(value)
                                         && value.length() <= ClusterLimits.MAX_TAG_LENGTH));
-            case "node" -> new PolicySelector(Kind.NODE, new NodeName(value).text());
+            case "node" -> of(NodeName.parse(value));
+            case "tenant" -> parseTenant(value);
             case "user" -> new PolicySelector(Kind.USER, requireValue(text, UserSyntax.isValidName(value)));
             case "group" -> new PolicySelector(Kind.USER_GROUP, requireValue(text, UserSyntax.isValidGroup(value)));
             case "role" ->
@@ -84,6 +119,26 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
                         ? new PolicySelector(Kind.GROUP, text)
                         : new PolicySelector(Kind.NETWORK, parseNetwork(text).toString());
         };
+    }
+
+    private static PolicySelector parseTenant(String text) {
+        int slash = text.indexOf('/');
+        if (slash >= 0 && !text.startsWith("tag:", slash + 1)) {
+            throw invalidFormat();
+        }
+        String name = slash < 0 ? text : text.substring(0, slash);
+        PolicySelector nodes = slash < 0 ? ANY : parse(text.substring(slash + 1));
+        return nodes.withTenant(name);
+    }
+
+    /** Returns the selector that selects in the same way among the nodes of a tenant, or of all tenants for {@code *}. */
+    public PolicySelector withTenant(String name) {
+        return new PolicySelector(kind, value, name);
+    }
+
+    /** Returns whether this selector can match the nodes of a tenant, or those without one if the argument is null. */
+    public boolean coversTenant(@Nullable String name) {
+        return name == null ? tenant == null : name.equals(tenant) || ALL_TENANTS.equals(tenant);
     }
 
     private static String requireValue(String text, boolean valid) {
@@ -105,7 +160,7 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     private static IllegalArgumentException invalidFormat() {
         return new IllegalArgumentException(
                 "invalid selector: expected *, tag:NAME, node:NAME, user:NAME, group:NAME, role:manager, role:peer, role:device,"
-                        + " an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
+                        + " tenant:NAME, tenant:*, tenant:NAME/tag:NAME, an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
     }
 
     /**
@@ -128,6 +183,11 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     /** Returns whether a {@link #label} names a user or a user group, and therefore cannot be a tag. */
     public static boolean isOwnerLabel(String label) {
         return label.startsWith("user:") || label.startsWith("group:");
+    }
+
+    /** Returns whether a text cannot be a tag, because it would be mistaken for an owner or a tenant. */
+    public static boolean isReservedTag(String text) {
+        return isOwnerLabel(text) || text.startsWith(TenantName.PREFIX);
     }
 
     /**
@@ -164,9 +224,10 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     @Override
     public String toString() {
         return switch (kind) {
-            case TAG -> "tag:" + value;
+            case ANY -> tenant == null ? value : TenantName.PREFIX + tenant;
+            case TAG -> (tenant == null ? "" : TenantName.PREFIX + tenant + "/") + "tag:" + value;
             case ROLE -> "role:" + value;
-            case NODE -> "node:" + value;
+            case NODE -> "node:" + value + (tenant == null ? "" : "." + tenant);
             case USER -> "user:" + value;
             case USER_GROUP -> "group:" + value;
             default -> value;

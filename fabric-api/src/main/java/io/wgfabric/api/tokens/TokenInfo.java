@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param graceSeconds how long ephemeral nodes may be offline before they are removed; absent for the default
  * @param name the name that the token assigns; absent if nodes choose their own
  * @param owner the ID of the user who owns the nodes that join; absent if they have no owner
+ * @param tenant the tenant of the nodes that join; absent if they have none
  * @param provenance who created the token and why, and when a node last joined with it
  */
 public record TokenInfo(
@@ -52,6 +53,7 @@ public record TokenInfo(
         @Nullable Long graceSeconds,
         @Nullable NodeName name,
         @Nullable String owner,
+        @Nullable String tenant,
         Provenance provenance) {
     /** Whether a join token can be used now, and if not, why. */
     public enum State implements TextEnum {

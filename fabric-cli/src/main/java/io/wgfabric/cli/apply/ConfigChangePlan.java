@@ -148,7 +148,7 @@ final class ConfigChangePlan {
 
     private void recordGrant(String name) {
         if (live.nodes.containsKey(name) && isSelfNamed(name) && !isPending(name)) {
-            unapproved.add(new NodeName(name));
+            unapproved.add(NodeName.parse(name));
         }
     }
 
@@ -201,7 +201,7 @@ final class ConfigChangePlan {
                 "- reservation " + address + " for " + name, api -> api.ipam().release(address.toString()));
         BiConsumer<String, Address> reserve = (name, address) -> {
             if (!live.nodes.containsKey(name)) {
-                check(() -> new NodeName(name).requireUnreserved(), "reservations", name);
+                check(() -> NodeName.parse(name).requireUnreserved(), "reservations", name);
             }
             recordGrant(name);
             addRequest(

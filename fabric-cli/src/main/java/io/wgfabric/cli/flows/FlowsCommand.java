@@ -1,6 +1,7 @@
 package io.wgfabric.cli.flows;
 
 import io.wgfabric.api.FabricException;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.flows.FlowQuery;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
@@ -112,11 +113,13 @@ public final class FlowsCommand extends AbstractApiCommand {
             return text;
         }
         String domain = client.api().dns().get().domain();
-        if (!name.group(2).equals(domain)) {
+        String suffix = "." + domain;
+        String host = name.group(1) + "." + name.group(2);
+        if (!host.endsWith(suffix)) {
             throw new IllegalArgumentException(
                     "a DNS name must have the form NODE." + domain + "; for any other host, use its address");
         }
-        return prefix + name.group(1);
+        return prefix + host.substring(0, host.length() - suffix.length());
     }
 
     /** Keeps a misspelled name from passing for proof that there was no connection. */
@@ -124,14 +127,14 @@ public final class FlowsCommand extends AbstractApiCommand {
         if (selector == null || selector.kind() != PolicySelector.Kind.NODE) {
             return;
         }
+        String node = new NodeName(selector.value(), selector.tenant()).text();
         try {
-            var unused = client.api().nodes().get(selector.value());
+            var unused = client.api().nodes().get(node);
         } catch (FabricException e) {
             if (!CliFabric.hasStatus(e, HttpURLConnection.HTTP_NOT_FOUND)) {
                 throw e;
             }
-            printer.note("No current node is named " + selector.value()
-                    + ". For a tag or a user, write tag:NAME or user:NAME.");
+            printer.note("No current node is named " + node + ". For a tag or a user, write tag:NAME or user:NAME.");
         }
     }
 }

@@ -96,7 +96,7 @@ public final class IpamCommand {
 
         @Override
         protected void run() throws IOException {
-            NodeName node = new NodeName(name);
+            NodeName node = NodeName.parse(name);
             printer.print(
                     client.api().ipam().reserve(node.text(), address.toString()),
                     row -> "Reserved address " + address + " for node " + node + ".\n");

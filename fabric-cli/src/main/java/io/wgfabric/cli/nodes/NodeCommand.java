@@ -356,10 +356,10 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            NodeName newName = new NodeName(name);
+            NodeName newName = NodeName.parse(name);
             printer.print(
                     client.api().nodes().rename(node, newName.text()),
-                    row -> "Renamed node " + node + " to " + newName + ".\n");
+                    row -> "Renamed node " + node + " to " + row.name() + ".\n");
         }
     }
 

@@ -67,16 +67,9 @@ public final class AccessPolicyCommand {
 
     /** A command that replaces the access policy, or checks whether it could. */
     abstract static class ReplaceCommand extends AbstractApiCommand {
-        @Option(
-                names = "--merge-tenants",
-                description = "Confirm a change that connects tenants or removes the rules of a tenant.")
-        boolean mergeTenants;
-
         /** @param etag the version that must still be active; null for any */
         PolicyApi policyApi(@Nullable String etag) throws IOException {
-            PolicyApi api = mergeTenants
-                    ? client.api().policy().mergingTenants()
-                    : client.api().policy();
+            PolicyApi api = client.api().policy();
             return etag == null ? api : api.ifMatch(etag);
         }
     }

@@ -202,6 +202,12 @@ public final class TokenCommand {
                         + " groups, also for existing nodes. Default: unchanged.")
         private @Nullable List<String> groups;
 
+        @Option(
+                names = "--tenant",
+                paramLabel = "NAME",
+                description = "Tenant to which the joining peers will belong, e.g. acme. Default: none.")
+        private @Nullable String tenant;
+
         @Override
         protected void run() throws IOException {
             Long graceSeconds = grace == null ? null : grace.toSeconds();
@@ -220,7 +226,7 @@ public final class TokenCommand {
                     description,
                     owner,
                     groups,
-                    null);
+                    tenant);
             printer.print(client.api().tokens().issue(new TokenOptions(body)), CreateCommand::format);
         }
 

@@ -11,10 +11,10 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.client.internal.identity.OperatorCredentialFile;
-import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.manager.internal.server.TestPeer;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
@@ -123,12 +123,9 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         run(0, "policy", "set", writePolicy(POLICY.replace("web-to-db", "renamed")));
         assertTrue(before.contentEquals(Netmap.of(view(manager)).orElseThrow()));
 
-        TestCluster.submit(manager, new AddTenant("tenant:a"));
-        assertTrue(shownText().contains("tag:tenant:a") && shownText().contains("renamed"), shownText());
-        String named = "rules: [{name: a, from: [tag:tenant:a], to: [tag:tenant:a]}] # Tenant\n";
-        run(0, "policy", "set", writePolicy(named));
-        TestCluster.submit(manager, new AddTenant("tenant:a"));
-        assertEquals(named, shownText());
+        String text = shownText();
+        run(0, "tenant", "create", "acme");
+        assertEquals(text, shownText());
     }
 
     private String shownText() {
@@ -264,33 +261,34 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     }
 
     @Test
-    void removingThePolicyOfTenantsRequiresConfirmation() throws Exception {
+    void tenantHasItsOwnPolicyAndKeepsTheClusterFromLosingIts() throws Exception {
         ManagerServer manager = cluster.init("m1");
-        String tenants = """
-                rules:
-                  - {from: ["tag:tenant:a"], to: ["tag:tenant:a"]}
-                  - {from: ["tag:tenant:b"], to: ["tag:tenant:b"]}
-                """;
-        run(0, "policy", "set", writePolicy(tenants));
+        assertTrue(run(1, "tenant", "create", "acme").contains("needs an access policy"));
+        run(0, "policy", "set", writePolicy("rules: []"));
+        run(0, "tenant", "create", "acme");
+        String token = run(0, "token", "create", "--role", "peer", "--tenant", "acme", "--uses", "2")
+                .replaceFirst("(?s).*--token (\\S+).*", "$1");
         for (String name : List.of("a", "b")) {
-            join(manager, name);
-            run(0, "node", "tag", name, "+tenant:" + name);
+            TestPeer.join(root.resolve(name), token);
         }
+        run(0, "node", "tag", "b.acme", "+web");
 
-        assertTrue(run(1, "policy", "revert", "0").contains("--merge-tenants"));
-        assertTrue(run(1, "apply", "--yes", writePolicy("policy: none")).contains("--merge-tenants"));
-        assertTrue(
-                run(1, "apply", "--dry-run", writePolicy("policy: {rules: []}")).contains("--merge-tenants"));
-        String merging = writePolicy(tenants + "  - {name: all, from: ['*'], to: ['*']}");
-        assertTrue(run(1, "policy", "set", merging).contains("rule 3 (all)"));
-        assertEquals(run(1, "policy", "set", merging), run(1, "policy", "set", "--dry-run", merging));
-        run(0, "policy", "set", "--dry-run", "--merge-tenants", merging);
-        assertTrue(run(0, "policy", "explain", "a", "b", "tcp/22").startsWith("denied"));
+        String rules = writePolicy("rules: [{from: ['*'], to: ['tag:web'], ports: [tcp/443]}]");
+        run(0, "tenant", "set-policy", "acme", "-f", rules, "--no-wait");
+        run(0, "tenant", "set-policy", "acme", "-f", writePolicy(run(0, "tenant", "show", "acme")), "--no-wait");
 
-        run(0, "policy", "set", merging, "--merge-tenants");
-        run(0, "policy", "revert");
-        assertTrue(run(0, "policy", "revert", "0", "--merge-tenants").startsWith("Removed the policy"));
-        assertTrue(run(0, "audit").contains("tenants may be merged"));
+        assertTrue(run(0, "policy", "explain", "a.acme", "b.acme", "tcp/443").startsWith("allowed: rule 1 of tenant"));
+        assertTrue(run(0, "policy", "explain", "b.acme", "a.acme", "tcp/443").startsWith("denied"));
+        assertTrue(run(0, "tenant", "list").contains("acme"));
+        assertTrue(run(1, "policy", "revert", "0").contains("needs an access policy"));
+        assertTrue(run(1, "apply", "--yes", writePolicy("policy: none")).contains("needs an access policy"));
+        run(0, "node", "approve", "a.acme");
+        run(0, "apply", "--yes", writePolicy("nodes: {a.acme: {tags: [web]}}"));
+
+        run(0, "tenant", "remove", "acme");
+        assertEquals(1, view(manager).nodes().size());
+        assertTrue(run(0, "audit").contains("remove-tenant"));
+        assertTrue(run(0, "policy", "revert", "0").startsWith("Removed the policy"));
     }
 
     @Test

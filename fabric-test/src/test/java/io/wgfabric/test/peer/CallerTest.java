@@ -123,11 +123,12 @@ final class CallerTest extends ClusterTestBase {
         DatagramSocket socket = peer.datagramSocket(0);
         assertEquals(Optional.empty(), peer.caller(socket, packetFrom(foreign)));
         assertEquals(
-                Optional.of(new RemoteNode(own.id(), own.name(), false, Set.of("tenant:acme"))),
+                Optional.of(new RemoteNode(own.id(), own.name(), false, Set.of())),
                 peer.caller(socket, packetFrom(own)));
     }
 
     private String tenantToken(String tenant) {
+        fabric.manager().policy().update(policy -> policy);
         fabric.manager().tenants().create(tenant);
         return fabric.manager().tokens().issue(token -> token.tenant(tenant)).token();
     }

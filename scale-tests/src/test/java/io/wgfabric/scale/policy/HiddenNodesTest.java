@@ -17,37 +17,37 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies with real agents that tenants connect directly, and that a policy hides nodes without disturbing others. */
+/** Verifies with real agents that the nodes of a team connect directly, and that a policy hides nodes without disturbing others. */
 @Tag("policy")
 final class HiddenNodesTest extends NamespaceTestBase {
-    private static final String TENANT_RULE = "{from: ['tag:tenant:a'], to: ['tag:tenant:a']}";
+    private static final String TEAM_RULE = "{from: ['tag:team:a'], to: ['tag:team:a']}";
 
     HiddenNodesTest() {
         super(1);
     }
 
     @Test
-    void policyHidesAndRevealsPeersWithoutInterruptingATenant() {
+    void policyHidesAndRevealsPeersWithoutInterruptingATeam() {
         NodeDriver guest = addPeer("guest");
         NodeDriver colleague = addPeer("colleague");
         NodeDriver payroll = addPeer("payroll");
-        List.of(guest, colleague).forEach(node -> cluster.runCliJson("node", "tag", node.name(), "+tenant:a"));
+        List.of(guest, colleague).forEach(node -> cluster.runCliJson("node", "tag", node.name(), "+team:a"));
         guest.host().awaitPing(payroll.v4());
         guest.host().awaitPing(colleague.v4());
 
         try (ContinuousPing pings = guest.startPing(colleague.v4(), Duration.ofMillis(10))) {
             pings.awaitReplies(10);
-            setPolicy(TENANT_RULE);
+            setPolicy(TEAM_RULE);
             assertHidden(guest, payroll);
             assertHidden(payroll, guest);
             assertTrue(guest.isDirect(colleague));
 
-            setPolicy(TENANT_RULE, "{from: ['tag:tenant:a'], to: [%s], ports: [tcp/443]}".formatted(payroll.v4()));
+            setPolicy(TEAM_RULE, "{from: ['tag:team:a'], to: [%s], ports: [tcp/443]}".formatted(payroll.v4()));
             guest.host().awaitPing(payroll.v4());
             assertTrue(knowledgeOf(guest).contains(payroll.name()));
             assertEquals(2, resolve(guest, payroll).lines().count());
 
-            setPolicy(TENANT_RULE);
+            setPolicy(TEAM_RULE);
             assertHidden(guest, payroll);
             assertEquals(0, pings.stop().lost());
         }

@@ -236,12 +236,12 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
 
     @Order(9)
     @Test
-    void hubSeparatesTenantsWithoutTheVictimsFilter() {
+    void hubSeparatesTeamsWithoutTheVictimsFilter() {
         change("mesh", "set", "--topology", "hub");
-        cluster.runCliJson("node", "tag", "peer", "+tenant:a");
-        cluster.runCliJson("node", "tag", "phone", "+tenant:a");
-        cluster.runCliJson("node", "tag", "router", "+tenant:b");
-        setPolicy("{from: ['tag:tenant:a'], to: ['tag:tenant:a']}", "{from: ['tag:tenant:b'], to: ['tag:tenant:b']}");
+        cluster.runCliJson("node", "tag", "peer", "+team:a");
+        cluster.runCliJson("node", "tag", "phone", "+team:a");
+        cluster.runCliJson("node", "tag", "router", "+team:b");
+        setPolicy("{from: ['tag:team:a'], to: ['tag:team:a']}", "{from: ['tag:team:b'], to: ['tag:team:b']}");
         node(peer).kill();
         await(
                 "the victim to have no filter",

@@ -118,15 +118,15 @@ final class UserspacePolicyTest extends ThreePeerTestBase {
 
     @Order(6)
     @Test
-    void tenantsCanNeitherReachNorResolveEachOther() {
-        setPolicy("{from: ['tag:tenant:a'], to: ['tag:tenant:a']}", "{from: ['tag:tenant:b'], to: ['tag:tenant:b']}");
-        peers.forEach(peer -> cluster.runCliJson("node", "tag", peer.name(), "+tenant:a"));
+    void teamsCanNeitherReachNorResolveEachOther() {
+        setPolicy("{from: ['tag:team:a'], to: ['tag:team:a']}", "{from: ['tag:team:b'], to: ['tag:team:b']}");
+        peers.forEach(peer -> cluster.runCliJson("node", "tag", peer.name(), "+team:a"));
         awaitReachable(app1, app2.name());
         assertEnforced(
-                "tenants",
-                () -> change("node", "tag", app2.name(), "-tenant:a", "+tenant:b"),
+                "teams",
+                () -> change("node", "tag", app2.name(), "-team:a", "+team:b"),
                 flow -> flow.client() != app2.host() && flow.server() != app2.host());
-        assertPings("tenants", (from, to) -> from != app2 && to != app2);
+        assertPings("teams", (from, to) -> from != app2 && to != app2);
         awaitReachable(app1, agent.name());
         awaitResult("unknown", app1, "resolve", app2);
         awaitResult("unknown", app2, "resolve", agent);

@@ -163,19 +163,31 @@ final class DnsResolver {
             Message query, DnsZone localZone, DnsClient client, DnsServer.DnsConfig config) {
         Record question = query.getQuestion();
         String label = question.getName().canonicalize().getLabelString(0);
-        Name target = localZone.qualify(label);
         Message notFound = reply(query, Rcode.NXDOMAIN, List.of());
-        return resolve(Message.newQuery(question.withName(target)), localZone, client, config)
-                .thenCompose(response -> {
-                    if (response.getRcode() != Rcode.NOERROR) {
-                        return completedFuture(notFound);
-                    }
-                    List<Record> records = new ArrayList<>(response.getSection(Section.ANSWER));
-                    records.add(0, new CNAMERecord(question.getName(), DClass.IN, 0, target));
-                    return config.hostNames()
-                            .allowsShortName(label)
-                            .thenApply(allowed -> allowed ? reply(query, Rcode.NOERROR, records) : notFound);
-                });
+        CompletableFuture<Message> found = completedFuture(notFound);
+        for (String name : localZone.expand(label, config.addresses())) {
+            Message qualified = Message.newQuery(question.withName(localZone.qualify(name)));
+            found = found.thenCompose(previous -> previous.getRcode() == Rcode.NXDOMAIN
+                    ? resolve(qualified, localZone, client, config)
+                            .thenApply(response -> alias(query, qualified, response))
+                    : completedFuture(previous));
+        }
+        return found.thenCompose(response -> response.getRcode() == Rcode.NOERROR
+                ? config.hostNames().allowsShortName(label).thenApply(allowed -> allowed ? response : notFound)
+                : completedFuture(notFound));
+    }
+
+    /** Answers the query for a short name with the response to the query for its fully qualified name. */
+    private static Message alias(Message query, Message qualified, Message response) {
+        List<Record> records = new ArrayList<>(response.getSection(Section.ANSWER));
+        records.add(
+                0,
+                new CNAMERecord(
+                        query.getQuestion().getName(),
+                        DClass.IN,
+                        0,
+                        qualified.getQuestion().getName()));
+        return reply(query, response.getRcode(), records);
     }
 
     private CompletableFuture<Message> resolve(

@@ -92,6 +92,19 @@ final class DnsZone {
         return Name.fromConstantString(label + "." + domain);
     }
 
+    /**
+     * Returns the names, without the cluster domain, that a short name can mean on the node with the given addresses. The
+     * names of its tenant come last, so that a node of the tenant cannot hide a name of the cluster.
+     */
+    List<String> expand(String shortName, List<Address> own) {
+        Stream<String> inTenant = own.stream()
+                .limit(1)
+                .flatMap(address -> Stream.ofNullable(nodesByAddress.get(address)))
+                .flatMap(self -> Stream.ofNullable(self.name().tenant()))
+                .map(tenant -> shortName + "." + tenant);
+        return Stream.concat(Stream.of(shortName), inTenant).toList();
+    }
+
     private static Name reverse(Address address) {
         return ReverseMap.fromAddress(address.bytes());
     }
@@ -242,9 +255,9 @@ final class DnsZone {
     /** Returns the node with a host name or a reverse lookup name. */
     private @Nullable Member nodeOf(Name name) {
         if (name.subdomain(domain)) {
-            return name.labels() == domain.labels() + 1
-                    ? nodesByName.get(name.getLabelString(0).toLowerCase(Locale.ROOT))
-                    : null;
+            return name.equals(domain)
+                    ? null
+                    : nodesByName.get(name.relativize(domain).toString().toLowerCase(Locale.ROOT));
         }
         if (!name.subdomain(ARPA)) {
             return null;

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,10 @@ final class HostNamePublisher implements DnsServer.HostNames, AutoCloseable {
     private final HostsFile hostsFile;
     private @Nullable Input input;
     private Map<String, List<Address>> names = Map.of();
+
+    /** The short form of each name that has one. */
+    private Map<String, String> shortForms = Map.of();
+
     private List<HostsFile.Entry> entries = List.of();
     private volatile @Nullable ShortNameChecker checker;
     private volatile Set<String> taken = Set.of();
@@ -85,8 +90,9 @@ final class HostNamePublisher implements DnsServer.HostNames, AutoCloseable {
         if (checker == null) {
             checker = new ShortNameChecker(resolver, hostsFile.publishedNames(), this::write);
         }
-        Map<String, List<Address>> shortNames = new LinkedHashMap<>(names);
-        shortNames.keySet().removeIf(name -> !hasShortForm(name));
+        shortForms = OverlayNames.shortForms(netmap, host.addresses(), names.keySet());
+        Map<String, List<Address>> shortNames = new LinkedHashMap<>();
+        shortForms.forEach((name, shortName) -> shortNames.put(shortName, Objects.requireNonNull(names.get(name))));
         checker.track(resolver, shortNames);
         write();
     }
@@ -94,11 +100,6 @@ final class HostNamePublisher implements DnsServer.HostNames, AutoCloseable {
     /** Returns the host of {@code HOST} or {@code HOST:PORT} in lower case, without a trailing dot. */
     static String normalize(String endpoint) {
         return UnderlayAddressFinder.hostOf(endpoint).toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
-    }
-
-    /** Without the cluster domain, a name with several labels could be any name on the internet. */
-    private static boolean hasShortForm(String name) {
-        return !name.contains(".");
     }
 
     private static boolean isWithin(String name, @Nullable String domain) {
@@ -114,10 +115,11 @@ final class HostNamePublisher implements DnsServer.HostNames, AutoCloseable {
         List<HostsFile.Entry> updated = new ArrayList<>();
         names.forEach((name, addresses) -> {
             String qualified = name + "." + domain;
-            boolean available = hasShortForm(name) && !taken.contains(name) && shortNames.isAvailable(name);
+            String shortName = shortForms.get(name);
+            boolean available = shortName != null && !taken.contains(shortName) && shortNames.isAvailable(shortName);
             if (!taken.contains(qualified) && (available || sharedDomain == null)) {
                 // Reverse lookups return the first name.
-                updated.add(new HostsFile.Entry(addresses, available ? qualified + " " + name : qualified));
+                updated.add(new HostsFile.Entry(addresses, available ? qualified + " " + shortName : qualified));
             }
         });
         entries = updated;

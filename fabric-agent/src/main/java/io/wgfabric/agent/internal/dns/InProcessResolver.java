@@ -13,6 +13,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,8 @@ import org.xbill.DNS.Type;
 
 /**
  * Resolves host names like the agent's DNS server, for a peer that does not use the host's network stack. A name without
- * a dot, or with only a trailing one, is always in the cluster domain. Thread-safe.
+ * a dot, or with only a trailing one, is always in the cluster domain, or else in that of the peer's tenant.
+ * Thread-safe.
  */
 public final class InProcessResolver {
     /** The most addresses of each family that are returned for a service. */
@@ -61,10 +63,18 @@ public final class InProcessResolver {
         var config =
                 new DnsServer.DnsConfig(netmap, List.of(), own, new NoHostNames(), exitDns, DnsServer.Recursion.NONE);
         String relative = host.replaceFirst("\\.$", "");
-        String name = relative.contains(".")
-                ? host
-                : relative + "." + netmap.dnsOrDefault().domain();
-        Message first = query(name, Type.A, config);
+        String domain = netmap.dnsOrDefault().domain();
+        Iterator<String> candidates = relative.contains(".")
+                ? List.of(host).iterator()
+                : resolver.zone(netmap).expand(relative, own).stream()
+                        .map(candidate -> candidate + "." + domain)
+                        .iterator();
+        String name;
+        Message first;
+        do {
+            name = candidates.next();
+            first = query(name, Type.A, config);
+        } while (first.getRcode() == Rcode.NXDOMAIN && candidates.hasNext());
         if (first.getRcode() == Rcode.REFUSED && exitDns.servers().isEmpty()) {
             // The cluster has no server for this name.
             return List.of(InetAddress.getAllByName(host));

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,10 +40,7 @@ final class OverlayNames {
         }
         // A spoke does not know all replicas, so it leaves services to the DNS servers of the hubs.
         if (netmap.spoke() == null) {
-            Member self = netmap.members().stream()
-                    .filter(member -> !Collections.disjoint(member.addresses(), client))
-                    .findFirst()
-                    .orElse(null);
+            Member self = memberAt(netmap, client).orElse(null);
             // Programs use the first entry, so each client gets an order of its own.
             Comparator<Member> order = reachableFirst(netmap, self)
                     .thenComparingLong(
@@ -54,6 +52,31 @@ final class OverlayNames {
         }
         names.replaceAll((name, addresses) -> usable(netmap, addresses, client));
         return names;
+    }
+
+    /**
+     * Returns the short form of each name that has one for a client, in the order of {@link DnsZone#expand}. Other names
+     * with several labels have none, because without the cluster domain they could be any name on the internet.
+     */
+    static Map<String, String> shortForms(Netmap netmap, List<Address> client, Set<String> names) {
+        String tenant =
+                memberAt(netmap, client).map(self -> self.name().tenant()).orElse(null);
+        Map<String, String> shortForms = new LinkedHashMap<>();
+        for (String name : names) {
+            int dot = name.indexOf('.');
+            if (dot < 0) {
+                shortForms.put(name, name);
+            } else if (name.substring(dot + 1).equals(tenant) && !names.contains(name.substring(0, dot))) {
+                shortForms.put(name, name.substring(0, dot));
+            }
+        }
+        return shortForms;
+    }
+
+    private static Optional<Member> memberAt(Netmap netmap, List<Address> addresses) {
+        return netmap.members().stream()
+                .filter(member -> !Collections.disjoint(member.addresses(), addresses))
+                .findFirst();
     }
 
     /** Orders replicas for a node, which also sees nodes that it may not reach. All are equal for an unknown node. */
@@ -69,7 +92,7 @@ final class OverlayNames {
     /** Returns false for a node that joined before its name was reserved. A node's own ID is its default name. */
     static boolean isPublished(Member member) {
         return !member.name().isReserved()
-                || member.name().text().equals(member.id().text());
+                || member.name().label().equals(member.id().text());
     }
 
     static List<DnsRecord> records(Netmap netmap) {

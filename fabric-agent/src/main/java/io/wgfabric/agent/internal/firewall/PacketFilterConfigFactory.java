@@ -87,7 +87,7 @@ public final class PacketFilterConfigFactory {
         for (FilterRule rule : netmap.filterRulesFor(self).orElse(List.of())) {
             List<Prefix> from = within(pools, rule.from());
             List<Prefix> to = within(pools, Objects.requireNonNullElse(rule.to(), prefixes(self.addresses())));
-            // A rule like that of a tenant already allows the services in both directions.
+            // A rule from a group of nodes to itself already allows the services in both directions.
             boolean isRedundant = rule.ports() == null && from.equals(to);
             if (!isRedundant && !from.isEmpty() && !to.isEmpty()) {
                 rules.add(new FilterRule(from, to, null));

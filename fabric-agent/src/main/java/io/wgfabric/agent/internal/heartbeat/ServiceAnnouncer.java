@@ -76,7 +76,8 @@ public final class ServiceAnnouncer {
             List<NodeName> ineligible = confirmation.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!ineligible.isEmpty()) {
                 throw new IOException(describePending(ineligible, listed)
-                        + "the service does not exist, or this node lacks its tag; see 'fabric service list'");
+                        + "the service does not exist, or this node lacks its tag or belongs to a tenant;"
+                        + " see 'fabric service list'");
             }
         } catch (ExecutionException e) {
             throw new IOException(subject + Objects.requireNonNull(e.getCause()).getMessage(), e);

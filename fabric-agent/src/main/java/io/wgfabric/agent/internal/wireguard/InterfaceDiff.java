@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the changes between the actual and desired state of one WireGuard interface. */
@@ -86,23 +85,12 @@ final class InterfaceDiff {
         return slot == ObservedWireGuardState.MAIN && !desired.omitsPeers()
                 ? peer.allowedIps()
                 : peer.allowedIps().stream()
-                        .flatMap(prefix -> subtract(
-                                prefix,
-                                desired.pools().stream()
+                        .flatMap(prefix -> prefix
+                                .minus(desired.pools().stream()
                                         .filter(routed -> routed.length() > prefix.length())
-                                        .toList()))
+                                        .toList())
+                                .stream())
                         .collect(Collectors.toSet());
-    }
-
-    private static Stream<Prefix> subtract(Prefix prefix, List<Prefix> ranges) {
-        List<Prefix> inside = ranges.stream().filter(prefix::contains).toList();
-        if (inside.isEmpty()) {
-            return Stream.of(prefix);
-        }
-        return inside.contains(prefix)
-                ? Stream.empty()
-                : Stream.of(prefix.address(), prefix.at(prefix.size().shiftRight(1)))
-                        .flatMap(half -> subtract(Prefix.of(half, prefix.length() + 1), inside));
     }
 
     private PeerConfig peerConfig(

@@ -20,6 +20,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodePublicKeys;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -101,6 +103,16 @@ final class DnsServerTest {
 
     /** Starts the hub's DNS server with a netmap of the given nodes. */
     private Netmap start(DnsSettings dns, int... nodes) throws IOException {
+        AccessRule rule = new AccessRule(
+                List.of(PolicySelector.parse("node:n2"), PolicySelector.parse("192.0.2.0/24")),
+                List.of(PolicySelector.parse("node:n3")),
+                null);
+        return start(dns, List.of(rule), n -> n == 5 ? "wpad" : "n" + n, nodes);
+    }
+
+    /** The server has the overlay addresses of the first node. */
+    private Netmap start(DnsSettings dns, List<AccessRule> rules, IntFunction<String> names, int... nodes)
+            throws IOException {
         NodePublicKeys keys = new NodePublicKeys(
                 PrivateKey.generate(new SecureRandom()).publicKey(),
                 PrivateKey.generate(new SecureRandom()).publicKey());
@@ -108,7 +120,7 @@ final class DnsServerTest {
         List<Member> members = IntStream.of(nodes)
                 .mapToObj(n -> new Member(
                         NodeId.of(n),
-                        new NodeName(n == 5 ? "wpad" : "n" + n),
+                        NodeName.parse(names.apply(n)),
                         n == 1 ? NodeRole.MGMT : NodeRole.PEER,
                         n == 2
                                 ? List.of(endpoint(n).address())
@@ -118,13 +130,8 @@ final class DnsServerTest {
                         null,
                         null))
                 .toList();
-        AccessRule rule = new AccessRule(
-                List.of(PolicySelector.parse("node:n2"), PolicySelector.parse("192.0.2.0/24")),
-                List.of(PolicySelector.parse("node:n3")),
-                null);
-
         List<Prefix> pools = prefixes(net + "0/24", "fd00::/64");
-        List<AccessRule> rules = List.of(rule);
+
         Netmap netmap = new Netmap(
                 ClusterId.of(1),
                 1,
@@ -164,6 +171,30 @@ final class DnsServerTest {
             stranger.setTimeout(Duration.ofMillis(500));
             assertThrows(IOException.class, () -> stranger.send(query("n3.fabric.internal A")));
         }
+    }
+
+    @Test
+    void hubResolvesTheNamesOfATenantOnlyForThatTenant() throws IOException {
+        List<AccessRule> rules = AccessPolicy.EMPTY
+                .allowAllPorts("tenant:acme", "tenant:acme")
+                .allowAllPorts("*", "*")
+                .rules();
+        start(DNS, rules, List.of("", "hub", "camera.acme", "pi.acme", "pi.globex")::get, 1, 2, 3, 4);
+
+        assertEquals("NOERROR #3", resolve(2, "PI.acme.fabric.internal A"));
+        assertEquals("NXDOMAIN", resolve(2, "pi.globex.fabric.internal A"));
+        assertEquals("NXDOMAIN", resolve(4, "pi.acme.fabric.internal A"));
+        assertEquals("NXDOMAIN", resolve(2, "pi.fabric.internal A"));
+    }
+
+    @Test
+    void shortNameFallsBackToTheOwnTenant() throws IOException {
+        start(DNS, List.of(), List.of("", "camera.acme", "pi.acme", "api.acme", "api")::get, 1, 2, 3, 4);
+        String search = "." + DnsServer.SEARCH_PREFIX + "fabric.internal A";
+
+        assertEquals("NOERROR pi.acme.fabric.internal. #2", resolve(1, "pi" + search));
+        assertEquals("NOERROR api.fabric.internal. #4", resolve(1, "api" + search));
+        assertEquals("NXDOMAIN", resolve(1, "other" + search));
     }
 
     @Test

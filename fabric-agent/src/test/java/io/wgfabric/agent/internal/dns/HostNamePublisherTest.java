@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -132,6 +133,39 @@ class HostNamePublisherTest {
         Files.writeString(file, ORIGINAL);
         publish(netmap);
         assertEquals(expected, Files.readString(file));
+    }
+
+    @Test
+    void publishesShortNamesOnlyForTheOwnTenantAndAfterThoseOfTheCluster() throws IOException {
+        host = host("laptop", List.of(), addresses("10.9.0.1"));
+
+        assertEquals("""
+                10.9.0.1 pi.acme.fabric.internal pi
+                10.9.0.2 api.acme.fabric.internal
+                10.9.0.3 api.fabric.internal api
+                """, publish(named("pi.acme", "api.acme", "api")));
+        assertEquals("""
+                10.9.0.1 api.fabric.internal api
+                10.9.0.2 example.com.fabric.internal
+                """, publish(named("api", "example.com")));
+    }
+
+    private static Netmap named(String... names) {
+        List<Member> members = IntStream.range(0, names.length)
+                .mapToObj(i -> {
+                    Member base = member(i + 1);
+                    return new Member(
+                            base.id(),
+                            NodeName.parse(names[i]),
+                            base.role(),
+                            base.addresses(),
+                            base.keys(),
+                            base.endpoints(),
+                            null,
+                            null);
+                })
+                .toList();
+        return new Netmap(ClusterId.of(1), 1, new Revision(1), 1420, prefixes("10.9.0.0/16", "fd09::/64"), members);
     }
 
     @Test

@@ -52,10 +52,25 @@ public record DnsSettings(
         return new DnsSettings(domain, records, upstreams, tags);
     }
 
-    /** Returns whether a node may be a replica: the service exists, and the node is active and has its tag. */
+    /** Returns whether a node may be a replica: the service exists, and the node is active, has its tag and has no tenant. */
     public boolean isEligible(Node node, NodeName service) {
         String tag = services().get(service);
-        return tag != null && node.isActive() && node.tags().contains(tag);
+        return tag != null
+                && node.isActive()
+                && node.tenant() == null
+                && node.tags().contains(tag);
+    }
+
+    /** Returns the labels directly below the domain that have records below them, or an upstream server. */
+    public Stream<String> subdomains() {
+        String suffix = "." + domain;
+        return Stream.concat(
+                        records.stream().map(record -> record.name().text()).filter(name -> name.contains(".")),
+                        upstreams.stream()
+                                .map(DnsUpstream::domain)
+                                .filter(name -> name.endsWith(suffix))
+                                .map(name -> name.substring(0, name.length() - suffix.length())))
+                .map(name -> name.substring(name.lastIndexOf('.') + 1));
     }
 
     /**

@@ -13,6 +13,7 @@ import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.TagGrant;
+import io.wgfabric.api.policy.AccessPolicy;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -42,8 +43,9 @@ public interface FabricStateView {
     Collection<Node> nodes();
 
     /**
-     * Returns the IDs of the nodes that were added, changed or removed since an earlier view. The result can repeat IDs,
-     * and include unchanged nodes. If that view is recent, the cost usually follows the number of changes.
+     * Returns the IDs of the nodes that were added, changed or removed since an earlier view, or whose tenant's policy has
+     * changed. The result can repeat IDs, and include unchanged nodes.
+     * If that view is recent, the cost usually follows the number of changes.
      */
     Collection<NodeId> nodesChangedSince(FabricStateView earlier);
 
@@ -108,6 +110,25 @@ public interface FabricStateView {
                 .filter(removed -> manager.equals(removed.successor()))
                 .map(RemovedNode::node)
                 .findFirst();
+    }
+
+    /** Returns all tenants, ordered by name. */
+    Collection<Tenant> tenants();
+
+    /** Returns the tenant with a name. Empty for null, which stands for no tenant. */
+    Optional<Tenant> tenant(@Nullable String name);
+
+    /** Returns the nodes of a tenant, ordered by name. This uses an index and does not scan all nodes. */
+    List<Node> nodesOf(String tenant);
+
+    /**
+     * Returns the policy that decides on connections between the nodes of two tenants: a tenant's own if they are the same,
+     * and otherwise the cluster's. Null stands for no tenant.
+     */
+    default Optional<AccessPolicy> policyBetween(@Nullable String first, @Nullable String second) {
+        return first != null && first.equals(second)
+                ? Optional.of(tenant(first).map(Tenant::confinedPolicy).orElse(AccessPolicy.EMPTY))
+                : cluster().flatMap(Cluster::accessPolicy);
     }
 
     /** Returns all join tokens, ordered by ID. */

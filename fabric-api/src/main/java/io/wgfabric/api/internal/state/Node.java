@@ -125,6 +125,11 @@ public record Node(
         return nameOrigin == NameOrigin.NODE;
     }
 
+    /** Returns the tenant, which comes from the join token and never changes. Null if the node has none. */
+    public @Nullable String tenant() {
+        return name.tenant();
+    }
+
     public boolean isManager() {
         return enrollment.role == NodeRole.MGMT;
     }

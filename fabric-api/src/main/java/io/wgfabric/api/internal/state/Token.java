@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param grace how long its ephemeral nodes can be offline; null for {@code ClusterLimits.DEFAULT_EPHEMERAL_GRACE}
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  * @param owner the ID of the user who owns the nodes that join; null for none
+ * @param tenant the tenant of the nodes that join; null for none
  */
 @RecordBuilder
 public record Token(
@@ -51,7 +52,8 @@ public record Token(
         @Nullable NodeName name,
         @Nullable String owner,
         Origin origin,
-        Provenance provenance)
+        Provenance provenance,
+        @Nullable String tenant)
         implements TokenBuilder.With {
 
     /** How a token came to be. A person or workload that proves its identity gets a single-use token, and joins with that. */
@@ -127,6 +129,7 @@ public record Token(
                 grace == null ? null : grace.toSeconds(),
                 name,
                 owner,
+                tenant,
                 provenance);
     }
 

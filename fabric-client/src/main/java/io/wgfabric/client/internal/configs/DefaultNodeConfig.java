@@ -114,7 +114,7 @@ public final class DefaultNodeConfig implements NodeConfig {
 
     private void requireNoAgentFeatures() {
         if (netmap.filterRulesFor(self).isPresent()) {
-            throw needsAgent("the cluster has an access policy or tenants, which wg-quick cannot enforce");
+            throw needsAgent("the cluster has an access policy, which wg-quick cannot enforce");
         }
         if (netmap.agents().stream().anyMatch(member -> member.keys().generation(InterfaceSlot.MAIN) > 0)) {
             throw needsAgent("the cluster uses pre-shared keys, which only an agent can fetch");

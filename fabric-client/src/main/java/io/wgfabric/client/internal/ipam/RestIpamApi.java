@@ -17,7 +17,7 @@ import java.util.List;
 public record RestIpamApi(RestClient client) implements IpamApi {
     @Override
     public AddressAllocationInfo reserve(String name, String address) {
-        var request = new ReserveAddressRequest(Address.parse(address), new NodeName(name));
+        var request = new ReserveAddressRequest(Address.parse(address), NodeName.parse(name));
         return client.call("POST", "/v1/ipam/reservations", request, AddressAllocationInfo.class);
     }
 

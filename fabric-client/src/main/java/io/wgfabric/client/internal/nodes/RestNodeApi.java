@@ -91,7 +91,7 @@ public record RestNodeApi(RestClient client) implements NodeApi {
 
     @Override
     public NodeInfo rename(String node, String name) {
-        return change("PUT", node, "/name", new RenameNodeRequest(new NodeName(name)));
+        return change("PUT", node, "/name", new RenameNodeRequest(NodeName.parse(name)));
     }
 
     @Override

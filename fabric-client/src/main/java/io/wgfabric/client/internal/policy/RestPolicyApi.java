@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /** Implements {@link PolicyApi} with REST requests. */
-public record RestPolicyApi(
-        RestClient client, boolean mergeTenants, @Nullable String etag) implements PolicyApi {
+public record RestPolicyApi(RestClient client, @Nullable String etag) implements PolicyApi {
     @Override
     public PolicyStatus get() {
         return client.get("/v1/policy", PolicyStatus.class);
@@ -36,7 +35,7 @@ public record RestPolicyApi(
     @Override
     public AccessPolicy update(UnaryOperator<AccessPolicy> edit) {
         Function<RestClient, AccessPolicy> attempt = editor -> {
-            var api = new RestPolicyApi(editor, mergeTenants, null);
+            var api = new RestPolicyApi(editor, null);
             PolicyStatus status = api.get();
             AccessPolicy edited = edit.apply(Objects.requireNonNullElse(status.policy(), AccessPolicy.EMPTY));
             // Without a policy, even an empty result is a change, because it denies all traffic.
@@ -96,12 +95,7 @@ public record RestPolicyApi(
 
     @Override
     public PolicyApi ifMatch(String expected) {
-        return new RestPolicyApi(client, mergeTenants, Objects.requireNonNull(expected));
-    }
-
-    @Override
-    public PolicyApi mergingTenants() {
-        return new RestPolicyApi(client, true, etag);
+        return new RestPolicyApi(client, Objects.requireNonNull(expected));
     }
 
     @Override
@@ -129,11 +123,10 @@ public record RestPolicyApi(
     }
 
     public RestPolicyApi(RestClient client) {
-        this(client, false, null);
+        this(client, null);
     }
 
     private PolicyImpact change(String method, String path, @Nullable Object body) {
-        return (etag == null ? client : client.ifMatch(etag))
-                .call(method, path + "?merge-tenants=" + mergeTenants, body, PolicyImpact.class);
+        return (etag == null ? client : client.ifMatch(etag)).call(method, path, body, PolicyImpact.class);
     }
 }

@@ -20,6 +20,7 @@ public final class JavaAdvice {
             entry("policy", "policy"),
             entry("dns", "dns"),
             entry("service", "services"),
+            entry("tenant", "tenants"),
             entry("device", "devices"),
             entry("user", "users"),
             entry("operator", "operators"),
@@ -46,7 +47,6 @@ public final class JavaAdvice {
             entry("operator login", ""));
 
     private static final Map<String, String> OPTIONS = Map.ofEntries(
-            entry("'fabric policy set' or 'revert' with --merge-tenants", "policy().mergingTenants()"),
             entry("'fabric token create --name'", "a token with name(…)"),
             entry("see 'fabric device gateways'", "see devices().gateways()"),
             entry("To proceed anyway, run", "To proceed anyway, set force in"),

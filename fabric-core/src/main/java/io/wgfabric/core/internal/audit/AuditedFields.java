@@ -6,6 +6,7 @@ import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -13,6 +14,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.SettingFields;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.nodes.NodeOwner;
@@ -59,6 +61,7 @@ public final class AuditedFields {
                 node(state, subject).ifPresent(this::addNode);
                 operator(state, subject).ifPresent(this::addOperator);
                 user(state, subject).ifPresent(this::addUser);
+                tenant(state, subject).ifPresent(this::addTenant);
                 Optional.of(subject)
                         .filter(TokenId::isValid)
                         .map(TokenId::new)
@@ -107,6 +110,17 @@ public final class AuditedFields {
         return Optional.ofNullable(state.access().users().get(id));
     }
 
+    private static Optional<Tenant> tenant(FabricState state, String subject) {
+        return Optional.of(subject)
+                .filter(text -> text.startsWith(TenantName.PREFIX))
+                .map(text -> state.tenants().get(text.substring(TenantName.PREFIX.length())));
+    }
+
+    private void addTenant(Tenant tenant) {
+        add("name", tenant.name());
+        addPolicy(tenant.policy());
+    }
+
     private void addNode(Node node) {
         add("name", node.name());
         add("nameApproved", !node.isSelfNamed());
@@ -137,6 +151,7 @@ public final class AuditedFields {
         add("expires", token.expires());
         add("tags", token.tags());
         add("name", token.name());
+        add("tenant", token.tenant());
         add("addresses", token.address());
         add("ephemeral", token.ephemeral());
         add("grace", token.grace());

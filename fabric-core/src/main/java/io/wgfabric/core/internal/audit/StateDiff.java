@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.audit;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.audit.AuditEntryInfo.Change;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.FabricState;
 import java.nio.charset.StandardCharsets;
@@ -85,6 +86,8 @@ public final class StateDiff {
             return Stream.of(revoked.operator());
         } else if (event instanceof Event.UserChanged changed) {
             return Stream.of(changed.user());
+        } else if (event instanceof Event.TenantChanged changed) {
+            return Stream.of(TenantName.PREFIX + changed.name());
         }
         return event instanceof Event.ClusterBootstrapped ? after.operators().keySet().stream() : Stream.empty();
     }

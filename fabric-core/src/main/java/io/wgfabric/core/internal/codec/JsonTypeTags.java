@@ -35,6 +35,7 @@ final class JsonTypeTags {
         @JsonSubTypes.Type(name = "policy-set", value = Event.PolicySet.class),
         @JsonSubTypes.Type(name = "dns-changed", value = Event.DnsChanged.class),
         @JsonSubTypes.Type(name = "service-changed", value = Event.ServiceChanged.class),
+        @JsonSubTypes.Type(name = "tenant-changed", value = Event.TenantChanged.class),
         @JsonSubTypes.Type(name = "identity-provider-set", value = Event.IdentityProviderSet.class),
         @JsonSubTypes.Type(name = "user-changed", value = Event.UserChanged.class),
         @JsonSubTypes.Type(name = "join-rules-set", value = Event.JoinRulesSet.class),

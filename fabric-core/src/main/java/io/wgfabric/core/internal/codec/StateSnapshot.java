@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.schema.AbsentIfEmpty;
 import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
@@ -14,6 +15,7 @@ import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
@@ -61,7 +63,12 @@ record StateSnapshot(
         AuditLogSnapshot nodeAudit,
         List<User> users,
         List<StoredJoinRule> joinRules,
-        List<TagGrant> tagGrants) {
+        List<TagGrant> tagGrants,
+        @AbsentIfEmpty List<Tenant> tenants) {
+
+    StateSnapshot {
+        tenants = tenants == null ? List.of() : tenants;
+    }
 
     record CompletedRequest(IdempotencyTable.RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
@@ -125,7 +132,8 @@ record StateSnapshot(
                 AuditLogSnapshot.of(state.nodeAudit()),
                 List.copyOf(state.access().users().values()),
                 state.access().joinRules(),
-                state.access().tagGrants());
+                state.access().tagGrants(),
+                List.copyOf(state.tenants().values()));
     }
 
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
@@ -163,7 +171,8 @@ record StateSnapshot(
                 requestTable(),
                 audit.toChain(),
                 nodeAudit.toChain(),
-                AccessTable.of(users, joinRules, tagGrants));
+                AccessTable.of(users, joinRules, tagGrants),
+                tenants.stream().collect(TreePMap.toTreePMap(Tenant::name, tenant -> tenant)));
     }
 
     private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {

@@ -73,6 +73,9 @@ public sealed interface Event {
     /** A service was created, changed or removed. */
     record ServiceChanged(NodeName name) implements Event {}
 
+    /** A tenant was created or removed, or its policy was replaced. */
+    record TenantChanged(String name) implements Event {}
+
     record IdentityProviderSet() implements Event {}
 
     record UserChanged(String user) implements Event {}

@@ -243,6 +243,7 @@ public final class DeviceHandler {
         List<Address> addresses = new ArrayList<>(device.addresses());
         CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
                         () -> validateToken(tx, command),
+                        () -> NameGuard.validateTenant(id, device.name(), null),
                         () -> validate(tx, device),
                         () -> command.ipv4Only() ? validateIpv4Only(tx, device) : null,
                         () -> NameGuard.validateClaim(tx, id, name, origin, token),

@@ -394,7 +394,7 @@ public final class DeviceService {
         List<String> names = spec.nodes();
         if (names != null) {
             return names.stream()
-                    .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(new NodeName(name)))
+                    .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(NodeName.parse(name)))
                             .orElseThrow(() -> invalid("gateway node not found; see 'fabric node list'")))
                     .map(this::requireTunnel)
                     .toList();

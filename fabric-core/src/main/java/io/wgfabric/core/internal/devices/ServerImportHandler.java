@@ -122,7 +122,7 @@ final class ServerImportHandler {
     }
 
     private static NodeName availableName(StateTransaction tx, DeviceSpec device) {
-        String text = device.name().text();
+        String text = device.name().label();
         String stem = text.substring(0, Math.min(text.length(), MAX_NAME_STEM_LENGTH));
         return IntStream.rangeClosed(1, MAX_NAME_SUFFIX)
                 .mapToObj(suffix -> suffix == 1 ? device.name() : new NodeName(stem + "-" + suffix))

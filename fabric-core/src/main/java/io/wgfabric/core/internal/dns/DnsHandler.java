@@ -93,9 +93,7 @@ public final class DnsHandler {
         if (reserved != null) {
             return reserved;
         }
-        tx.cluster = cluster.withDns(dns);
-        tx.events.add(new Event.DnsChanged(dns));
-        return accepted(SUBJECT);
+        return store(tx, dns);
     }
 
     static CommandHandlerResult setUpstream(StateTransaction tx, SetDnsUpstream command) {
@@ -113,7 +111,16 @@ public final class DnsHandler {
                     MessageCode.DNS_UPSTREAM_LIMIT_REACHED,
                     ClusterLimits.MAX_DNS_UPSTREAMS);
         }
-        tx.cluster = cluster.withDns(dns);
+        return store(tx, dns);
+    }
+
+    private static CommandHandlerResult store(StateTransaction tx, DnsSettings dns) {
+        String tenant =
+                dns.subdomains().filter(tx.tenants::containsKey).findFirst().orElse(null);
+        if (tenant != null) {
+            return rejected(SUBJECT, ProblemType.NAME_TAKEN, MessageCode.TENANT_SUBDOMAIN_IN_USE, tenant);
+        }
+        tx.cluster = tx.requireCluster().withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
         return accepted(SUBJECT);
     }

@@ -211,7 +211,8 @@ public final class EnrollmentHandler {
                         null,
                         owner,
                         isWorkload ? Token.Origin.JOIN_RULE : Token.Origin.SIGN_IN,
-                        provenance));
+                        provenance,
+                        /* tenant= */ null));
         tx.events.add(new Event.TokenCreated(id));
     }
 }

@@ -21,6 +21,7 @@ import io.wgfabric.core.internal.nodes.NameGuard;
 import io.wgfabric.core.internal.nodes.NodeCommandHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tenants.TenantHandler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -193,6 +194,9 @@ public final class NodeOwnerHandler {
         }
         if (node.isManager()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.OWNER_INVALID);
+        }
+        if (node.tenant() != null) {
+            return TenantHandler.unsupported(node.id());
         }
         Node unowned = node.withOwner(null);
         tx.updateNode(

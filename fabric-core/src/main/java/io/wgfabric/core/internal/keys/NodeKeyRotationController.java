@@ -162,11 +162,11 @@ public final class NodeKeyRotationController {
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.phaseRevision());
         NodeVisibility current = NodeVisibility.of(view, visibility);
         visibility = current;
-        NodeVisibility.Scope scope = current.scopeOf(rotating);
+        NodeVisibility.Scope scope = current.scopeOf(view, rotating);
         return view.nodes().stream()
                 .filter(Node::isActive)
                 .filter(node ->
-                        node.hasAgent() && (node.id().equals(rotating.id()) || scope.sees(current.scopeOf(node))))
+                        node.hasAgent() && (node.id().equals(rotating.id()) || scope.sees(current.scopeOf(view, node))))
                 .map(Node::id)
                 .filter(id -> !isConverged(id, target))
                 .toList();

@@ -97,7 +97,7 @@ public final class PresharedKeyIssuer {
             byte[] secret = secrets.get(pair.generation());
             boolean visible = view.node(pair.peer())
                     .filter(Node::isActive)
-                    .flatMap(peer -> view.node(self).filter(node -> visibility.sees(node, peer)))
+                    .flatMap(peer -> view.node(self).filter(node -> visibility.sees(view, node, peer)))
                     .isPresent();
             if (secret != null && visible && !pair.peer().equals(self)) {
                 PeerKey own = new PeerKey(self, pair.ownKey());

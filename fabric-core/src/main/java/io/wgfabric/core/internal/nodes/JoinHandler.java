@@ -125,15 +125,22 @@ public final class JoinHandler {
     /** Returns the name of a joining node: that of its token, or else the requested name, or else its ID. */
     public static NodeName nameOf(
             StateTransaction tx, NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
+        NodeName name = preferredName(node, requestedName, token);
+        return token != null
+                        && token.name() == null
+                        && requestedName != null
+                        && (token.isExchanged() || NameGuard.isSharedByReplicas(tx, token, name))
+                ? NameGuard.availableName(tx, node, name)
+                : name;
+    }
+
+    /** Returns the name before any suffix. Its tenant is that of the token, whatever the node has asked for. */
+    static NodeName preferredName(NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
         if (token != null && token.name() != null) {
             return token.name();
         }
-        if (requestedName == null) {
-            return new NodeName(node.text());
-        }
-        return token != null && (token.isExchanged() || NameGuard.isSharedByReplicas(tx, token, requestedName))
-                ? NameGuard.availableName(tx, node, requestedName)
-                : requestedName;
+        String label = requestedName == null ? node.text() : requestedName.label();
+        return new NodeName(label, token == null ? null : token.tenant());
     }
 
     private static @Nullable CommandHandlerResult validate(

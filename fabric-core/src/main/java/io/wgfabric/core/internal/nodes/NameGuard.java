@@ -15,6 +15,7 @@ import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.PolicyVersion;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
@@ -57,8 +58,8 @@ public final class NameGuard {
                 && !hasUsableToken(tx, name)) {
             return name;
         }
-        String prefix = name.text().substring(0, Math.min(name.text().length(), MAX_PREFIX_LENGTH));
-        return new NodeName(prefix + "-" + node.text().substring(node.text().length() - SUFFIX_LENGTH));
+        String prefix = name.label().substring(0, Math.min(name.label().length(), MAX_PREFIX_LENGTH));
+        return new NodeName(prefix + "-" + node.text().substring(node.text().length() - SUFFIX_LENGTH), name.tenant());
     }
 
     /**
@@ -120,10 +121,18 @@ public final class NameGuard {
         return name.isReserved() ? rejected(subject, ProblemType.INVALID, name.reservedError()) : null;
     }
 
+    /** Checks that a name for a node of the given tenant, which may be null, does not name another tenant. */
+    public static @Nullable CommandHandlerResult validateTenant(
+            Object subject, NodeName name, @Nullable String tenant) {
+        return name.tenant() == null || name.tenant().equals(tenant)
+                ? null
+                : rejected(subject, ProblemType.INVALID, MessageCode.NAME_IN_OTHER_TENANT, name);
+    }
+
     /** Returns who chose the name of a joining node. A node without a token is added by an operator. */
     public static NameOrigin originOf(@Nullable Token token, NodeName name) {
         // A manager could approve itself, and a node cannot choose its ID.
-        if (token == null || token.name() != null || token.role() == NodeRole.MGMT || NodeId.isValid(name.text())) {
+        if (token == null || token.name() != null || token.role() == NodeRole.MGMT || NodeId.isValid(name.label())) {
             return NameOrigin.OPERATOR;
         }
         return NameOrigin.NODE;
@@ -139,7 +148,9 @@ public final class NameGuard {
         }
         Message advice = token == null
                 ? MessageCode.HINT_IMPORT_UNDER_OTHER_NAME.with()
-                : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(token.role().label(), name);
+                : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(
+                        token.role().label(),
+                        name.tenant() == null ? name : name.label() + " --tenant " + name.tenant());
         return rejected(node, ProblemType.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
     }
 
@@ -159,14 +170,16 @@ public final class NameGuard {
     }
 
     static boolean isProtected(StateTransaction tx, NodeName name) {
-        PolicySelector selector = new PolicySelector(PolicySelector.Kind.NODE, name.text());
+        PolicySelector selector = PolicySelector.of(name);
+        Tenant tenant = name.tenant() == null ? null : tx.tenants.get(name.tenant());
         return tx.formerNames.containsKey(name)
                 || tx.addresses.reservedFor(name, true) != null
                 || tx.addresses.reservedFor(name, false) != null
                 || records(tx)
                         .filter(record -> record.target().endsWith(name.text()))
                         .anyMatch(record -> record.host().equals(Optional.of(name)))
-                || selectors(tx).anyMatch(selector::equals);
+                || selectors(tx).anyMatch(selector::equals)
+                || (tenant != null && tenant.confinedPolicy().selectors().anyMatch(selector::equals));
     }
 
     /** Returns whether a DNS record or a policy distinguishes this address from the rest of its pool. */

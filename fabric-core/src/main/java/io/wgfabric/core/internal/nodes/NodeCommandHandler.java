@@ -208,8 +208,12 @@ public final class NodeCommandHandler {
         if (node == null) {
             return nodeNotFound(command.node());
         }
+        CommandHandlerResult foreign = NameGuard.validateTenant(node.id(), command.name(), node.tenant());
+        if (foreign != null) {
+            return foreign;
+        }
         NodeName oldName = node.name();
-        NodeName name = command.name();
+        NodeName name = command.name().withTenant(node.tenant());
         if (name.equals(oldName)) {
             return accepted(node.id(), MessageCode.NODE_NAME_UNCHANGED, name);
         }
@@ -246,11 +250,11 @@ public final class NodeCommandHandler {
     }
 
     public static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
-        if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
+        if (NodeId.isValid(name.label()) && !name.label().equals(node.text())) {
             return rejected(node, ProblemType.INVALID, MessageCode.NAME_LOOKS_LIKE_ID, name);
         }
         CommandHandlerResult reserved =
-                name.text().equals(node.text()) ? null : NameGuard.validateNotReserved(node, name);
+                name.label().equals(node.text()) ? null : NameGuard.validateNotReserved(node, name);
         if (reserved != null) {
             return reserved;
         }

@@ -198,9 +198,7 @@ public final class NodeJoinService {
         if (token == null || !token.isUsableAt(fabric.time()) || isRetry(command)) {
             return CompletableFuture.completedFuture(null);
         }
-        NodeId predecessor = Optional.ofNullable(token.name())
-                .or(() -> Optional.ofNullable(command.name()))
-                .flatMap(view::node)
+        NodeId predecessor = view.node(JoinHandler.preferredName(command.node(), command.name(), token))
                 .filter(node -> node.ephemeral() && token.id().equals(node.token()) && !node.isQuarantined())
                 .map(Node::id)
                 .orElse(null);

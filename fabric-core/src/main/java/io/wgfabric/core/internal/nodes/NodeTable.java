@@ -5,6 +5,8 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PublicKey;
 import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
@@ -50,6 +52,20 @@ public record NodeTable(
                 keys.minus(node.keys().main()).minus(node.keys().spare()),
                 routers.minus(node.id()),
                 changes.plus(node.id()));
+    }
+
+    /** Returns the nodes of a tenant, ordered by name. */
+    public List<Node> ofTenant(String tenant) {
+        // The names of a tenant are adjacent in the index, and no label sorts before "0".
+        return names.tailMap(new NodeName("0", tenant), true).entrySet().stream()
+                .takeWhile(entry -> tenant.equals(entry.getKey().tenant()))
+                .map(entry -> Objects.requireNonNull(byId.get(entry.getValue())))
+                .toList();
+    }
+
+    /** Returns a table whose {@link #changedSince} also lists a node that is affected by a change outside the table. */
+    public NodeTable markChanged(NodeId id) {
+        return new NodeTable(byId, names, keys, routers, changes.plus(id));
     }
 
     /** Returns the IDs of all nodes that differ from those of another table, and possibly further IDs. */

@@ -18,35 +18,23 @@ import io.wgfabric.core.internal.state.StateTransaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Handles changes to the access policy and maintains its version history. */
-public final class AccessPolicyHandler {
+final class AccessPolicyHandler {
     private static final String SUBJECT = "policy";
 
     private AccessPolicyHandler() {}
 
+    /** Adds a version to the policy history and makes it the active one. */
     static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
         AccessPolicy policy = command.policy();
-        if (policy != null) {
-            Optional<Message> error = policy.inputError();
-            if (error.isPresent()) {
-                return rejected(SUBJECT, ProblemType.INVALID, error.get());
-            }
-        }
-        CommandHandlerResult result = store(tx, policy, command.text());
-        return result.isRejected() || !command.mergeTenants()
-                ? result
-                : accepted(SUBJECT, MessageCode.POLICY_MERGE_CONFIRMED, result.message());
-    }
-
-    /** Adds a version to the policy history and makes it the active one. */
-    public static CommandHandlerResult store(
-            StateTransaction tx, @Nullable AccessPolicy policy, @Nullable String text) {
         Cluster cluster = tx.requireCluster();
-        Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
+        Optional<Message> error = policy == null ? Optional.empty() : policy.inputError();
         if (error.isPresent()) {
             return rejected(SUBJECT, ProblemType.INVALID, error.get());
+        }
+        if (policy == null && !tx.tenants.isEmpty()) {
+            return rejected(SUBJECT, ProblemType.INVALID, MessageCode.TENANT_NEEDS_POLICY);
         }
         CommandHandlerResult unapproved = policy == null ? null : NameGuard.validateReferences(tx, SUBJECT, policy);
         if (unapproved != null) {
@@ -54,7 +42,7 @@ public final class AccessPolicyHandler {
         }
         List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
         int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
-        versions.add(new PolicyVersion(number, tx.time, tx.actor, policy, text));
+        versions.add(new PolicyVersion(number, tx.time, tx.actor, policy, command.text()));
         if (versions.size() > ClusterLimits.MAX_POLICY_VERSIONS) {
             versions.remove(0);
         }

@@ -19,21 +19,14 @@ public final class PolicyCommands {
     /**
      * Replaces the access policy. A null policy allows all traffic between nodes.
      *
-     * @param mergeTenants whether to accept a change that connects tenants or removes the rules of a tenant
      * @param text the YAML from which the submitting manager has parsed the policy; null if there is none
      */
     public record SetPolicy(
             @Nullable AccessPolicy policy,
-            boolean mergeTenants,
             @Nullable String ifMatch,
             @Nullable String text) implements Command {
-        public SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) {
-            this(policy, mergeTenants, null, null);
-        }
-
-        /** Creates a command that is rejected if it would merge tenants. */
         public SetPolicy(@Nullable AccessPolicy policy) {
-            this(policy, false);
+            this(policy, null, null);
         }
     }
 }

@@ -32,6 +32,8 @@ public final class PolicyEvaluator {
      */
     private static final int MAX_NODE_CLASSES = 2_000;
 
+    private static final String PLACEHOLDER = "policy-test-placeholder";
+
     private static final List<PortRange> ALL_PORTS =
             List.of(PortRange.parse("tcp"), PortRange.parse("udp"), PortRange.parse("icmp"));
 
@@ -44,6 +46,10 @@ public final class PolicyEvaluator {
         this.policy = policy;
         rules = policy.expandedRules();
         this.nodes = List.copyOf(nodes);
+    }
+
+    public AccessPolicy policy() {
+        return policy;
     }
 
     /** Returns the nodes to which a policy applies. */
@@ -119,6 +125,15 @@ public final class PolicyEvaluator {
     }
 
     private static TrafficSourceOrDestination placeholder(PolicySelector selector) {
+        String tenant = selector.tenant();
+        if (tenant != null) {
+            String label = selector.kind() == PolicySelector.Kind.NODE ? selector.value() : PLACEHOLDER;
+            return new TrafficSourceOrDestination(
+                    new NodeName(label, tenant.equals("*") ? PLACEHOLDER : tenant),
+                    NodeRole.PEER,
+                    selector.label() == null ? Set.of() : Set.of(selector.label()),
+                    List.of());
+        }
         return switch (selector.kind()) {
             case TAG, USER, USER_GROUP ->
                 new TrafficSourceOrDestination(

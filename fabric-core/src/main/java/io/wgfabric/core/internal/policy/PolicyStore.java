@@ -26,20 +26,10 @@ public final class PolicyStore {
         this.requests = requests;
     }
 
-    public CompletionStage<Integer> remove(
-            Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch) {
-        return store(actor, request, null, mergeTenants, ifMatch);
-    }
-
-    private CompletionStage<Integer> store(
-            Actor actor,
-            RequestId request,
-            @Nullable AccessPolicy policy,
-            boolean mergeTenants,
-            @Nullable String ifMatch) {
+    public CompletionStage<Integer> remove(Actor actor, RequestId request, @Nullable String ifMatch) {
         Objects.requireNonNull(actor, "actor");
         Objects.requireNonNull(request, "request");
-        var command = new SetPolicy(policy, mergeTenants, ifMatch, null);
+        var command = new SetPolicy(null, ifMatch, null);
         return requests.execute(() -> testAndSubmit(fabric, actor, request, command, UnaryOperator.identity()));
     }
 

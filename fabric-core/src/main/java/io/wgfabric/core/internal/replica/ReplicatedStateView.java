@@ -19,6 +19,7 @@ import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.ipam.PoolUsage;
@@ -134,6 +135,21 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
 
     private boolean isWithinRetention(RemovedNode removed) {
         return removed.removed().plus(ClusterLimits.TOMBSTONE_RETENTION).isAfter(state.time());
+    }
+
+    @Override
+    public Collection<Tenant> tenants() {
+        return state.tenants().values();
+    }
+
+    @Override
+    public Optional<Tenant> tenant(@Nullable String name) {
+        return Optional.ofNullable(name).map(state.tenants()::get);
+    }
+
+    @Override
+    public List<Node> nodesOf(String tenant) {
+        return state.nodeTable().ofTenant(tenant);
     }
 
     @Override

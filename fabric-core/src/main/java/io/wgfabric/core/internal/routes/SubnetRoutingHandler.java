@@ -22,6 +22,7 @@ import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tenants.TenantHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -36,6 +37,9 @@ public final class SubnetRoutingHandler {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
+        }
+        if (command.hub() && node.tenant() != null) {
+            return TenantHandler.unsupported(node.id());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.HUB_LACKS_ENDPOINT, node.name());
@@ -96,6 +100,9 @@ public final class SubnetRoutingHandler {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
+        }
+        if (node.tenant() != null && !command.routes().isEmpty()) {
+            return TenantHandler.unsupported(node.id());
         }
         Message error = validateRoutes(tx, command.routes());
         if (error != null) {

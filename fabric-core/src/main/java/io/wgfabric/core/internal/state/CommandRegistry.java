@@ -7,6 +7,8 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.core.internal.audit.AuditCommands;
 import io.wgfabric.core.internal.cluster.ClusterCommands;
 import io.wgfabric.core.internal.command.Command;
@@ -28,7 +30,7 @@ import io.wgfabric.core.internal.services.ServiceCommands;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
 import io.wgfabric.core.internal.tenants.TenantCommands;
-import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.TenantCommand;
 import io.wgfabric.core.internal.tokens.TokenCommands;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import java.util.Collections;
@@ -93,30 +95,36 @@ public final class CommandRegistry {
             return null;
         }
         Set<String> tags = new TreeSet<>();
-        if (subject instanceof NodeId node) {
-            view.node(node).ifPresent(existing -> tags.addAll(existing.tags()));
+        String tenant = command instanceof TenantCommand change ? change.tenant() : null;
+        Node node = subject instanceof NodeId id ? view.node(id).orElse(null) : null;
+        if (node != null) {
+            tags.addAll(node.tags());
+            tenant = node.tenant();
         }
-        String token = actor.kind() == Actor.Kind.TOKEN ? actor.id() : subject.toString();
-        if (TokenId.isValid(token)) {
-            view.token(new TokenId(token)).ifPresent(existing -> tags.addAll(existing.tags()));
+        String tokenId = actor.kind() == Actor.Kind.TOKEN ? actor.id() : subject.toString();
+        Token token =
+                TokenId.isValid(tokenId) ? view.token(new TokenId(tokenId)).orElse(null) : null;
+        if (token != null) {
+            tags.addAll(token.tags());
+            tenant = token.tenant();
         }
         if (command instanceof CreateToken create) {
             tags.addAll(create.tags());
+            tenant = create.tenant();
         } else if (command instanceof TagNode tag) {
             tags.addAll(tag.tags());
         } else if (command instanceof GrantTag grant) {
             tags.add(grant.tag());
         } else if (command instanceof AddDevice add) {
             tags.addAll(add.device().tags());
-        } else if (command instanceof AddTenant tenant) {
-            tags.add(tenant.tag());
+
         } else if (command instanceof SetService service) {
             tags.add(service.tag());
         }
         if (subject instanceof NodeName service) {
             view.cluster().map(cluster -> cluster.dns().services().get(service)).ifPresent(tags::add);
         }
-        return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags);
+        return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags, tenant);
     }
 
     /** Returns the command's stable name in the audit log, such as {@code create-token}. */

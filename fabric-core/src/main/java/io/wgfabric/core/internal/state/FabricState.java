@@ -13,6 +13,7 @@ import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
@@ -46,7 +47,8 @@ public record FabricState(
         IdempotencyTable requests,
         AuditLogHashChain audit,
         AuditLogHashChain nodeAudit,
-        AccessTable access) {
+        AccessTable access,
+        TreePMap<String, Tenant> tenants) {
 
     /** The cluster's cryptographic keys. Holds encrypted private keys, public keys and their rotation state. */
     public record Keyring(
@@ -78,7 +80,8 @@ public record FabricState(
                 IdempotencyTable.empty(),
                 AuditLogHashChain.empty(),
                 AuditLogHashChain.empty(),
-                AccessTable.EMPTY);
+                AccessTable.EMPTY,
+                TreePMap.empty());
     }
 
     /** Returns all managers, whether or not they are voters yet, ordered by ID. */

@@ -27,7 +27,6 @@ import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
 import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
-import io.wgfabric.core.internal.tenants.TenantIsolationChecker;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -71,8 +70,7 @@ public final class FabricStateMachine {
             result = CommandRegistry.handle(tx, envelope);
         }
         if (!result.isRejected()) {
-            Message error = TenantIsolationChecker.check(state, tx, envelope.command());
-            error = error == null ? DeviceHandler.checkGatewayChange(state, tx, envelope.command()) : error;
+            Message error = DeviceHandler.checkGatewayChange(state, tx, envelope.command());
             result = error == null
                     ? result
                     : CommandHandlerResult.rejected(result.subject(), ProblemType.INVALID, error);

@@ -149,7 +149,7 @@ public final class PermissionChecker {
                 || command instanceof RenewSignIn;
     }
 
-    /** Names, addresses, routes and owners can grant access too, so a credential that is limited to tags cannot assign them. */
+    /** Names, addresses, routes, owners and tenants grant access too, so a credential for tags cannot assign them. */
     private static boolean staysWithinTags(StateTransaction tx, Command command, Object subject, Set<String> allowed) {
         Predicate<Set<String>> isWithin = tags -> !tags.isEmpty() && allowed.containsAll(tags);
         if (command instanceof OpenSession) {
@@ -159,16 +159,18 @@ public final class PermissionChecker {
             return isWithin.test(create.tags())
                     && create.name() == null
                     && create.address() == null
-                    && create.owner() == null;
+                    && create.owner() == null
+                    && create.tenant() == null;
         }
         if (command instanceof RevokeToken revoke) {
             Token token = tx.tokens.get(revoke.token());
-            return token != null && isWithin.test(token.tags()) && !revoke.cascade();
+            return token != null && token.tenant() == null && isWithin.test(token.tags()) && !revoke.cascade();
         }
         Node node = subject instanceof NodeId id ? tx.nodes().get(id) : null;
         if (node == null
                 || node.isManager()
                 || node.owner() != null
+                || node.tenant() != null
                 || !isWithin.test(node.tags())
                 || node.tags().stream()
                         .allMatch(tag -> tx.access.findGrant(node.id(), tag).isPresent())) {

@@ -17,6 +17,7 @@ import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
@@ -59,6 +60,7 @@ public final class StateTransaction {
     public TreePMap<SigningKeyType, SigningKeyVersions> signing;
     public TreePMap<OperatorId, Operator> operators;
     public AccessTable access;
+    public TreePMap<String, Tenant> tenants;
     public NodeTable nodeTable;
     public TreePMap<TokenId, Token> tokens;
     public AddressAllocator addresses;
@@ -72,6 +74,7 @@ public final class StateTransaction {
         this.actor = actor;
         original = state;
         access = state.access();
+        tenants = state.tenants();
         cluster = state.cluster();
         secrets = state.keyring().secrets();
         publicKeys = state.keyring().publicKeys();
@@ -100,7 +103,8 @@ public final class StateTransaction {
                 requests,
                 audit,
                 nodeAudit,
-                access);
+                access,
+                tenants);
     }
 
     /** Returns the cluster-wide settings. Only the bootstrap command passes the permission check before they exist. */
@@ -177,7 +181,7 @@ public final class StateTransaction {
 
     /** Keeps protecting the name that a node gives up, if an operator assigned it. No other node can be named like an ID. */
     public void protectFormerName(Node node) {
-        if (!node.isSelfNamed() && !NodeId.isValid(node.name().text())) {
+        if (!node.isSelfNamed() && !NodeId.isValid(node.name().label())) {
             protectFormerName(node.name());
         }
     }

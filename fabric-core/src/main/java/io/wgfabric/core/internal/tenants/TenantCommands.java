@@ -3,25 +3,51 @@ package io.wgfabric.core.internal.tenants;
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
 
+import io.wgfabric.api.internal.TenantName;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import java.util.List;
 import java.util.Objects;
 
-/** The commands for tenants. */
+/** The commands for tenants. Their constructors throw {@link IllegalArgumentException} for an invalid name. */
 public final class TenantCommands {
-    public static final List<CommandDefinition<?>> DEFINITIONS =
-            List.of(define("add-tenant/1", AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add));
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define("create-tenant/1", CreateTenant.class, c -> admins(c.subject()), TenantHandler::create),
+            define("set-tenant-policy/1", SetTenantPolicy.class, c -> admins(c.subject()), TenantHandler::setPolicy),
+            define("remove-tenant/1", RemoveTenant.class, c -> admins(c.subject()), TenantHandler::remove));
 
     private TenantCommands() {}
 
-    /**
-     * Creates an isolated group of nodes (a tenant). The group consists of the nodes with the given tag. The command
-     * adds an ACL rule that lets those nodes reach each other. Idempotent.
-     */
-    public record AddTenant(String tag) implements Command {
-        public AddTenant {
-            Objects.requireNonNull(tag);
+    /** A command that changes one tenant. */
+    public interface TenantCommand extends Command {
+        String tenant();
+
+        /** Returns the subject in the audit log. The prefix tells it from a node or a setting of the same name. */
+        default String subject() {
+            return TenantName.PREFIX + tenant();
+        }
+    }
+
+    /** Creates a tenant with the default policy. An existing tenant stays as it is. */
+    public record CreateTenant(String tenant) implements TenantCommand {
+        public CreateTenant {
+            TenantName.requireValid(tenant);
+        }
+    }
+
+    /** Replaces the rules for connections between the nodes of a tenant. */
+    public record SetTenantPolicy(String tenant, AccessPolicy policy) implements TenantCommand {
+        public SetTenantPolicy {
+            TenantName.requireValid(tenant);
+            Objects.requireNonNull(policy);
+        }
+    }
+
+    /** Removes a tenant and its nodes, and revokes its join tokens. */
+    public record RemoveTenant(String tenant) implements TenantCommand {
+        public RemoveTenant {
+            TenantName.requireValid(tenant);
         }
     }
 }

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
@@ -37,6 +38,7 @@ public final class TokenCommands {
      * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
      * @param owner the name or ID of the local user who owns the nodes; an unknown name creates that user
      * @param groups the owner's new groups; null to leave them unchanged
+     * @param tenant the tenant of the nodes that join; null for none
      */
     public record CreateToken(
             TokenId token,
@@ -52,13 +54,17 @@ public final class TokenCommands {
             @Nullable NodeName name,
             @Nullable String description,
             @Nullable String owner,
-            @Nullable SortedSet<String> groups)
+            @Nullable SortedSet<String> groups,
+            @Nullable String tenant)
             implements Command {
         public CreateToken {
             Objects.requireNonNull(token);
             Objects.requireNonNull(role);
             Objects.requireNonNull(ttl);
             Objects.requireNonNull(tags);
+            if (tenant != null) {
+                TenantName.requireValid(tenant);
+            }
         }
     }
 

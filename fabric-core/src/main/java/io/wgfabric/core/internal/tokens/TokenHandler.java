@@ -22,6 +22,7 @@ import io.wgfabric.core.internal.nodes.NodeQuarantineHandler;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tenants.TenantHandler;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.time.Duration;
@@ -47,7 +48,11 @@ public final class TokenHandler {
         if (error != null) {
             return rejected(command.token(), ProblemType.INVALID, error);
         }
-        NodeName name = command.name();
+        CommandHandlerResult tenantRejection = validateTenant(tx, command);
+        if (tenantRejection != null) {
+            return tenantRejection;
+        }
+        NodeName name = command.name() == null ? null : command.name().withTenant(command.tenant());
         CommandHandlerResult nameRejection = name == null ? null : NameGuard.validateNotReserved(command.token(), name);
         if (nameRejection != null) {
             return nameRejection;
@@ -102,9 +107,22 @@ public final class TokenHandler {
                         name,
                         owner == null ? null : owner.subject(),
                         Token.Origin.OPERATOR,
-                        UserHandler.provenanceOfActor(tx, command.description())));
+                        UserHandler.provenanceOfActor(tx, command.description()),
+                        command.tenant()));
+        TenantHandler.updateTokens(tx, command.tenant(), tokens -> tokens.plus(command.token()));
         tx.events.add(new Event.TokenCreated(command.token()));
         return accepted(command.token());
+    }
+
+    private static @Nullable CommandHandlerResult validateTenant(StateTransaction tx, CreateToken command) {
+        String tenant = command.tenant();
+        if (tenant != null && !tx.tenants.containsKey(tenant)) {
+            return TenantHandler.notFound(command.token(), tenant);
+        }
+        if (tenant != null && (command.role() != NodeRole.PEER || command.owner() != null)) {
+            return TenantHandler.unsupported(command.token());
+        }
+        return command.name() == null ? null : NameGuard.validateTenant(command.token(), command.name(), tenant);
     }
 
     private static CommandHandlerResult resolveOwner(
@@ -141,7 +159,7 @@ public final class TokenHandler {
             return MessageCode.TAG_LIMIT_REACHED.with(ClusterLimits.MAX_TAGS);
         }
         for (String tag : tags) {
-            if (PolicySelector.isOwnerLabel(tag)) {
+            if (PolicySelector.isReservedTag(tag)) {
                 return MessageCode.TAG_RESERVED.with();
             }
             if (tag.isEmpty()
@@ -196,7 +214,10 @@ public final class TokenHandler {
         Optional<Token> unusable = tx.tokens.values().stream()
                 .filter(token -> token.nodes().isEmpty() && !token.isExchanged() && !token.isUsableAt(tx.time))
                 .findFirst();
-        unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
+        unusable.ifPresent(token -> {
+            tx.tokens = tx.tokens.minus(token.id());
+            TenantHandler.updateTokens(tx, token.tenant(), tokens -> tokens.minus(token.id()));
+        });
         return unusable.isPresent();
     }
 

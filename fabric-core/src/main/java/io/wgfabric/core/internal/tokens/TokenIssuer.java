@@ -19,7 +19,6 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.RequestExecutor;
-import io.wgfabric.core.internal.tenants.TenantIsolationHandler;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
@@ -29,7 +28,6 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Creates join tokens in the replicated state, and signs them with the token key. */
@@ -59,50 +57,10 @@ public final class TokenIssuer {
         Objects.requireNonNull(request, "request");
         Objects.requireNonNull(spec, "spec");
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
-        Supplier<CompletionStage<SignedToken>> create =
-                () -> requests.write(actor, request, () -> toCommand(id, spec), view -> {
-                    Token token = view.token(id).orElseThrow();
-                    return new SignedToken(info(token), sign(keyring, view, token));
-                });
-        return spec.tenant() == null
-                ? create.get()
-                : requests.execute(
-                        () -> requests.read(view -> tenantTag(view, spec)).thenCompose(tag -> create.get()));
-    }
-
-    /** Without its rule, nothing would isolate the nodes of a tenant. */
-    private static String tenantTag(FabricStateView view, CreateTokenRequest spec) {
-        String tag = tagOf(Objects.requireNonNull(spec.tenant()));
-        if (parseRole(spec.role()) != NodeRole.PEER) {
-            throw invalid("a tenant's join token can admit only peers; use the role 'peer'");
-        }
-        if (tags(spec).stream()
-                        .filter(each -> each.startsWith(TenantName.TAG_PREFIX))
-                        .count()
-                > 1) {
-            throw invalid("a node can belong to only one tenant; remove the tags that start with '"
-                    + TenantName.TAG_PREFIX + "'");
-        }
-        if (!TenantIsolationHandler.hasTenant(view.cluster().orElseThrow(), tag)) {
-            throw invalid("tenant " + spec.tenant() + " does not exist; create it first");
-        }
-        return tag;
-    }
-
-    private static String tagOf(String tenant) {
-        try {
-            return TenantName.toTag(tenant);
-        } catch (IllegalArgumentException e) {
-            throw invalid(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static SortedSet<String> tags(CreateTokenRequest spec) {
-        SortedSet<String> tags = toSet("tags", Objects.requireNonNullElse(spec.tags(), List.of()));
-        if (spec.tenant() != null) {
-            tags.add(tagOf(spec.tenant()));
-        }
-        return tags;
+        return requests.write(actor, request, () -> toCommand(id, spec), view -> {
+            Token token = view.token(id).orElseThrow();
+            return new SignedToken(info(token), sign(keyring, view, token));
+        });
     }
 
     public CompletionStage<TokenInfo> revoke(Actor actor, RequestId request, TokenId token, boolean cascade) {
@@ -150,7 +108,7 @@ public final class TokenIssuer {
                 spec.notBefore(),
                 spec.ttlSeconds() == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", spec.ttlSeconds()),
                 Objects.requireNonNullElse(spec.uses(), 1),
-                tags(spec),
+                toSet("tags", Objects.requireNonNullElse(spec.tags(), List.of())),
                 spec.address(),
                 Boolean.TRUE.equals(spec.ephemeral()),
                 Boolean.TRUE.equals(spec.needsApproval()),
@@ -158,7 +116,16 @@ public final class TokenIssuer {
                 spec.name(),
                 spec.description(),
                 spec.owner(),
-                spec.groups() == null ? null : toSet("groups", spec.groups()));
+                spec.groups() == null ? null : toSet("groups", spec.groups()),
+                parseTenant(spec.tenant()));
+    }
+
+    private static @Nullable String parseTenant(@Nullable String tenant) {
+        try {
+            return tenant == null ? null : TenantName.requireValid(tenant);
+        } catch (IllegalArgumentException e) {
+            throw invalid("field 'tenant': " + e.getMessage());
+        }
     }
 
     private static SortedSet<String> toSet(String field, List<String> values) {

@@ -122,7 +122,9 @@ import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.access.FilterRule;
@@ -299,7 +301,26 @@ public final class GoldenFileFixtures {
                         new NodeName("db-1"),
                         "ticket 7",
                         "alice",
-                        GROUPS));
+                        GROUPS,
+                        null));
+        commands.put(
+                "create-token-1-tenant",
+                new CreateToken(
+                        TOKEN,
+                        NodeRole.PEER,
+                        null,
+                        hour,
+                        1,
+                        tags,
+                        null,
+                        false,
+                        false,
+                        null,
+                        new NodeName("db-1", "acme"),
+                        null,
+                        null,
+                        null,
+                        "acme"));
         commands.put(
                 "create-token-1-nulls",
                 new CreateToken(
@@ -312,6 +333,7 @@ public final class GoldenFileFixtures {
                         null,
                         false,
                         false,
+                        null,
                         null,
                         null,
                         null,
@@ -395,7 +417,7 @@ public final class GoldenFileFixtures {
         commands.put("renew-node-1", new RenewNode(NODE));
         commands.put("rename-node-1", new RenameNode(NODE, new NodeName("web-2")));
         commands.put("tag-node-1", new TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
-        commands.put("set-policy-1", new SetPolicy(POLICY, false, "7", "# The source of the policy\n"));
+        commands.put("set-policy-1", new SetPolicy(POLICY, "7", "# The source of the policy\n"));
         commands.put("set-policy-1-nulls", new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(), List.of())));
         commands.put("change-dns-1", new ChangeDns("corp.example", DNS.records(), List.of(new DnsName("old"))));
         commands.put(
@@ -462,10 +484,19 @@ public final class GoldenFileFixtures {
                 "set-identity-provider-with-secret-1",
                 new SetIdentityProviderWithSecret(CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
         commands.put("set-identity-provider-1-none", new SetIdentityProvider(null));
-        commands.put("add-tenant-1", new AddTenant("tenant:acme"));
+        commands.put("create-tenant-1", new CreateTenant("acme"));
+        commands.put(
+                "set-tenant-policy-1",
+                new SetTenantPolicy("acme", AccessPolicy.EMPTY.allow("*", "tag:web", "tcp/443")));
+        commands.put("remove-tenant-1", new RemoveTenant("acme"));
+        commands.put(
+                "set-policy-1-tenants",
+                new SetPolicy(AccessPolicy.EMPTY
+                        .allow("tenant:*", "tag:api", "tcp/443")
+                        .allowAllPorts("tag:support", "tenant:acme/tag:web")));
         commands.put("bypass-hub-1", new BypassHub(NodeId.of(1), true));
         commands.put("move-devices-1", new MoveDevices(NodeId.of(1), List.of(device.id())));
-        commands.put("set-policy-1-none", new SetPolicy(null, true));
+        commands.put("set-policy-1-none", new SetPolicy(null));
         addIdentityCommands(commands);
         return commands;
     }
@@ -562,6 +593,7 @@ public final class GoldenFileFixtures {
                 new Event.JoinRulesSet(),
                 new Event.TokenUsed(TokenId.of(2), NODE),
                 new Event.ServiceChanged(SERVICE),
+                new Event.TenantChanged("acme"),
                 new Event.DnsChanged(DNS))) {
             outcomes.put(
                     "accepted-" + event.getClass().getSimpleName(),

@@ -177,9 +177,11 @@ class HubAndSpokeNetmapTest {
         assertSame(spoke2Netmap, netmapFor(2));
         assertNotSame(spoke3Netmap, netmapFor(3));
         assertNotSame(hubNetmap, netmapFor(1));
-        assertTrue(NodeVisibility.of(view(), null).sees(node(3), node(1)));
-        assertFalse(NodeVisibility.of(view(), null).sees(node(3), node(2)));
-        assertTrue(NodeVisibility.of(view(), null).sees(node(1), node(2)), "a change to a hub must affect every spoke");
+        assertTrue(NodeVisibility.of(view(), null).sees(view(), node(3), node(1)));
+        assertFalse(NodeVisibility.of(view(), null).sees(view(), node(3), node(2)));
+        assertTrue(
+                NodeVisibility.of(view(), null).sees(view(), node(1), node(2)),
+                "a change to a hub must affect every spoke");
 
         setEndpoint(1, "192.0.2.9");
 

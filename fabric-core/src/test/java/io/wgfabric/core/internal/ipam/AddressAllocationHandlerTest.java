@@ -100,6 +100,7 @@ class AddressAllocationHandlerTest {
                 name,
                 null,
                 null,
+                null,
                 null));
         return id;
     }
@@ -291,6 +292,7 @@ class AddressAllocationHandlerTest {
                 null,
                 true,
                 false,
+                null,
                 null,
                 null,
                 null,

@@ -104,6 +104,7 @@ class SigningKeyControllerTest {
                 null,
                 null,
                 null,
+                null,
                 null));
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.CA}) {
             rotate(key);

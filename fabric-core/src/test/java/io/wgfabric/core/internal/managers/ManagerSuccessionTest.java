@@ -2,7 +2,6 @@ package io.wgfabric.core.internal.managers;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
@@ -30,7 +29,6 @@ import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -165,19 +163,6 @@ class ManagerSuccessionTest {
 
         assertTrue(successor.isGateway());
         assertEquals(51_830, successor.endpoints().mainPort());
-    }
-
-    @Test
-    void inheritedTagsCannotConnectTenants() {
-        machine.commit(new TagNode(OLD, TreePSet.of("tenant:a", "tenant:b")));
-        remove(2);
-        machine.commit(new AddTenant("tenant:a"));
-        machine.commit(new AddTenant("tenant:b"));
-
-        String error = String.valueOf(assertThrows(RuntimeException.class, () -> join(4, "m2", NodeRole.MGMT)));
-
-        assertTrue(error.contains("tenant"), error);
-        assertInheritsNothing(join(5, "m5", NodeRole.MGMT));
     }
 
     @Test

@@ -102,6 +102,7 @@ class NameGuardTest {
                 name,
                 null,
                 null,
+                null,
                 null);
     }
 

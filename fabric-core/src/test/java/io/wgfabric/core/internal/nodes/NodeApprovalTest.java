@@ -51,6 +51,7 @@ class NodeApprovalTest {
                         null,
                         null,
                         null,
+                        null,
                         null));
     }
 
@@ -135,6 +136,7 @@ class NodeApprovalTest {
                 null,
                 false,
                 false,
+                null,
                 null,
                 null,
                 null,

@@ -90,6 +90,7 @@ class NodeCommandHandlerTest {
                 null,
                 null,
                 null,
+                null,
                 null));
         machine.join(template.token(), 5).orThrow();
         Address address = machine.node(5).addresses().get(0);

@@ -124,6 +124,7 @@ class NodeExpiryAndRotationTest {
                 null,
                 null,
                 null,
+                null,
                 null));
         for (int node = 1; node <= nodes; node++) {
             submit(

@@ -248,6 +248,7 @@ final class RandomStateCommandGenerator {
                 null,
                 null,
                 null,
+                null,
                 null);
     }
 

@@ -45,6 +45,7 @@ import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.mesh.MeshSettings;
@@ -105,6 +106,7 @@ public final class GoldenSnapshotFixtures {
         states.put("state-1-provider", withProvider);
         states.put("state-1-names", withNameOrigins());
         states.put("state-1-users", withUsers());
+        states.put("state-1-tenants", withTenant());
         return states;
     }
 
@@ -115,6 +117,18 @@ public final class GoldenSnapshotFixtures {
 
     public static FabricState withRotatedSealingKey() {
         return baseState(new SealingKeyState(2, TreePMap.singleton(NODE, Bytes.parseHex("01aacc"))), TreePMap.empty());
+    }
+
+    private static FabricState withTenant() {
+        return ClusterStateFixtures.modify(baseState(), draft -> {
+            Token token =
+                    unlimitedToken(6, false, false, Duration.ofMinutes(20)).withTenant("acme");
+            Node peer = Objects.requireNonNull(draft.nodes().get(NodeId.of(Long.MAX_VALUE)));
+            draft.updateNode(peer.withName(peer.name().withTenant("acme")));
+            draft.tokens = draft.tokens.plus(token.id(), token);
+            draft.tenants = TreePMap.singleton(
+                    "acme", new Tenant("acme", TIME, Tenant.DEFAULT_POLICY, TreePSet.singleton(token.id())));
+        });
     }
 
     /** Returns a state with a timed quarantine, a token that requires approval, and a removed node. */
@@ -301,7 +315,8 @@ public final class GoldenSnapshotFixtures {
                 null,
                 USER,
                 Token.Origin.SIGN_IN,
-                PROVENANCE);
+                PROVENANCE,
+                null);
         return ClusterStateFixtures.modify(withDevice(null), draft -> {
             for (Node node : draft.nodes().values()) {
                 if (node.role() == NodeRole.DEVICE) {
@@ -344,7 +359,8 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("db-1"),
                 null,
                 Token.Origin.OPERATOR,
-                BY_SYSTEM);
+                BY_SYSTEM,
+                null);
         return ClusterStateFixtures.modify(baseState(), draft -> {
             draft.tokens = draft.tokens.plus(named.id(), named);
             for (Node node : draft.nodes().values()) {
@@ -429,7 +445,8 @@ public final class GoldenSnapshotFixtures {
                 requests(),
                 audit(),
                 AuditLogHashChain.empty(),
-                AccessTable.EMPTY);
+                AccessTable.EMPTY,
+                TreePMap.empty());
     }
 
     private static TreePMap<TokenId, Token> tokens() {
@@ -454,7 +471,8 @@ public final class GoldenSnapshotFixtures {
                 null,
                 null,
                 Token.Origin.OPERATOR,
-                BY_SYSTEM);
+                BY_SYSTEM,
+                null);
         Token unlimited = unlimitedToken(5, false, false, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
@@ -480,7 +498,8 @@ public final class GoldenSnapshotFixtures {
                 null,
                 null,
                 Token.Origin.OPERATOR,
-                BY_SYSTEM);
+                BY_SYSTEM,
+                null);
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {

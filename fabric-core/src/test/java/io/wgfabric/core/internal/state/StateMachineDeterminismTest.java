@@ -144,6 +144,7 @@ class StateMachineDeterminismTest {
                 null,
                 null,
                 null,
+                null,
                 null);
     }
 

@@ -158,6 +158,7 @@ public final class TestStateMachine {
                 null,
                 null,
                 null,
+                null,
                 null);
     }
 
@@ -172,6 +173,7 @@ public final class TestStateMachine {
                 address,
                 false,
                 false,
+                null,
                 null,
                 null,
                 null,
@@ -196,7 +198,8 @@ public final class TestStateMachine {
                 null,
                 null,
                 owner,
-                groups);
+                groups,
+                null);
     }
 
     /** Returns the command that lets each member of the group {@code staff} own nodes. */

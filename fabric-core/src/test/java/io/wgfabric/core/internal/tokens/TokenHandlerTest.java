@@ -100,6 +100,7 @@ class TokenHandlerTest {
                 null,
                 null,
                 null,
+                null,
                 null));
         assertEquals(ProblemType.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));
     }

@@ -56,7 +56,7 @@ record FlowBatch(Header header, List<Row> rows) {
         }
 
         FlowRecord.Reporter toReporter(long connections) {
-            return new FlowRecord.Reporter(new NodeId(reporter), new NodeName(reporterName), connections);
+            return new FlowRecord.Reporter(new NodeId(reporter), NodeName.parse(reporterName), connections);
         }
     }
 
@@ -132,7 +132,7 @@ record FlowBatch(Header header, List<Row> rows) {
 
     static FlowResult.Drop toDrop(String reporterName, String source, long connections) {
         return new FlowResult.Drop(
-                new NodeName(reporterName),
+                NodeName.parse(reporterName),
                 source.isEmpty() ? null : parse(source).displayName(),
                 connections);
     }

@@ -33,7 +33,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Checks one report against the cluster state of its time, and adds the identities and rules from that state. */
 final class ReportEnricher {
@@ -51,7 +50,10 @@ final class ReportEnricher {
     private final Instant end;
     private final List<FabricStateView> states;
     private final FabricStateView likely;
-    private final @Nullable AccessPolicy policy;
+
+    /** The evaluators by the tenant within which the flows stay. Empty stands for all other flows. */
+    private final Map<Optional<String>, Optional<PolicyEvaluator>> evaluators = new HashMap<>();
+
     private final Map<FlowReport.Host, Party> parties = new HashMap<>();
     private final Map<Party, String> texts = new HashMap<>();
     private final IdentityHashMap<Cluster, NodeVisibility> visibilities = new IdentityHashMap<>();
@@ -69,12 +71,11 @@ final class ReportEnricher {
         end = received.minusMillis(Math.min(report.endAgeMillis(), maxAgeMillis));
         states = history.during(start, end, report.netmap(), current);
         likely = states.isEmpty() ? current : states.get(0);
-        policy = likely.cluster().flatMap(Cluster::accessPolicy).orElse(null);
     }
 
     /** Returns the batch, which has no position yet. Entries that the node may not report are counted as dropped. */
     FlowBatch toBatch() {
-        PolicyEvaluator evaluator = policy == null || states.isEmpty() ? null : new PolicyEvaluator(policy, List.of());
+
         Node then = likely.node(reporter.id()).orElse(reporter);
         List<Row> rows = new ArrayList<>();
         long dropped = report.dropped();
@@ -86,7 +87,7 @@ final class ReportEnricher {
                 continue;
             }
             Party source = party(entry.source());
-            String rule = evaluator == null || !entry.allowed() ? "" : findRule(evaluator, entry);
+            String rule = states.isEmpty() || !entry.allowed() ? "" : findRule(entry);
             var flow = new Flow(
                     text(source),
                     text(party(entry.destination())),
@@ -156,9 +157,10 @@ final class ReportEnricher {
     private boolean isConnected(FabricStateView state, NodeId source) {
         NodeVisibility visibility =
                 visibilities.computeIfAbsent(state.cluster().orElseThrow(), cluster -> NodeVisibility.of(state, null));
-        NodeVisibility.Scope own = visibility.scopeOf(state.node(reporter.id()).orElse(reporter));
+        NodeVisibility.Scope own =
+                visibility.scopeOf(state, state.node(reporter.id()).orElse(reporter));
         return state.node(source)
-                .map(visibility::scopeOf)
+                .map(node -> visibility.scopeOf(state, node))
                 .filter(own::isConnectedTo)
                 .isPresent();
     }
@@ -188,18 +190,25 @@ final class ReportEnricher {
                 .orElse("unknown");
     }
 
-    private String findRule(PolicyEvaluator evaluator, FlowReport.Entry entry) {
+    private String findRule(FlowReport.Entry entry) {
+        TrafficSourceOrDestination from = subject(entry.source());
+        TrafficSourceOrDestination to = subject(entry.destination());
+        PolicyEvaluator evaluator = evaluators
+                .computeIfAbsent(
+                        Optional.ofNullable(from.tenant()).filter(tenant -> tenant.equals(to.tenant())),
+                        tenant -> likely.policyBetween(from.tenant(), to.tenant())
+                                .map(policy -> new PolicyEvaluator(policy, List.of())))
+                .orElse(null);
+        if (evaluator == null) {
+            return "";
+        }
         int index = evaluator
-                .firstMatchingRule(
-                        subject(entry.source()),
-                        subject(entry.destination()),
-                        FlowBatch.portRange(entry.protocol(), entry.port()),
-                        likely.routers())
+                .firstMatchingRule(from, to, FlowBatch.portRange(entry.protocol(), entry.port()), likely.routers())
                 .orElse(-1);
         return index < 0
                 ? ""
                 : Objects.requireNonNullElse(
-                        Objects.requireNonNull(policy).rules().get(index).name(), "#" + (index + 1));
+                        evaluator.policy().rules().get(index).name(), "#" + (index + 1));
     }
 
     private TrafficSourceOrDestination subject(FlowReport.Host host) {
@@ -269,6 +278,7 @@ final class ReportEnricher {
     private List<String> groups(NodeOwner owner) {
         List<String> groups = new ArrayList<>(owner.groups());
         int chars = groups.stream().mapToInt(String::length).sum();
+        AccessPolicy policy = likely.cluster().flatMap(Cluster::accessPolicy).orElse(null);
         if (chars > MAX_GROUP_CHARS && policy != null) {
             Set<String> mentioned = policy.expandedRules().stream()
                     .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))

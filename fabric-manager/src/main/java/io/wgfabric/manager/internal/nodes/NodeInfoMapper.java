@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeInfoMapper {
     private NodeInfoMapper() {}
 
-    static NodeInfo of(Node node, RestApiDependencies context, @Nullable Boolean stale) {
+    public static NodeInfo of(Node node, RestApiDependencies context, @Nullable Boolean stale) {
         if (node.isDevice()) {
             return ofDevice(node, context, stale);
         }
@@ -180,6 +180,7 @@ public final class NodeInfoMapper {
                         node.joined(),
                         node.isSelfNamed() ? true : null,
                         node.owner(),
+                        node.tenant(),
                         grants),
                 new RoutingInfo(node.isHub(), advertised, approved, standby),
                 node.keysValidSince(),

@@ -576,7 +576,7 @@ public final class NodeResource {
 
     private static Optional<Node> findByName(FabricStateView view, String idOrName) {
         try {
-            return view.node(new NodeName(idOrName));
+            return view.node(NodeName.parse(idOrName));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

@@ -19,6 +19,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PolicyVersion;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -97,20 +98,17 @@ public final class AccessPolicyResource {
                 route(PUT, "/v1/policy", this::set, ADMIN)
                         .named(ApiTag.POLICY, "setPolicy")
                         .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
-                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
                         .conditional()
                         .returns(PolicyImpact.class),
                 route(DELETE, "/v1/policy", this::remove, ADMIN)
                         .named(ApiTag.POLICY, "removePolicy")
                         .describedAs("Removes the access policy, allowing all traffic between nodes.")
-                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .conditional()
                         .returns(PolicyImpact.class),
                 route(POST, "/v1/policy/test", this::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
                         .describedAs("Checks an access policy as setPolicy does, without applying it." + ALSO_YAML)
-                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .conditional()
                         .accepts(AccessPolicy.class)
                         .returns(PolicyImpact.class)
@@ -205,7 +203,7 @@ public final class AccessPolicyResource {
         var source = TrafficSourceOrDestination.of(from);
         var destination = TrafficSourceOrDestination.of(to);
         return from.id().equals(to.id())
-                || activePolicy(view).orElse(ALLOW_ALL).expandedRules().stream()
+                || view.policyBetween(from.tenant(), to.tenant()).orElse(ALLOW_ALL).expandedRules().stream()
                         .anyMatch(rule -> source.matches(rule.from()) && destination.matches(rule.to()));
     }
 
@@ -226,7 +224,19 @@ public final class AccessPolicyResource {
             Node node,
             Function<AccessRule, List<PolicySelector>> ownSide,
             Function<AccessRule, List<PolicySelector>> otherSide) {
-        AccessPolicy policy = activePolicy(view).orElse(ALLOW_ALL);
+        Stream<AccessPolicy> policies = Stream.concat(
+                Stream.of(activePolicy(view).orElse(ALLOW_ALL)),
+                view.tenant(node.tenant()).map(Tenant::confinedPolicy).stream());
+        return policies.flatMap(policy -> ruleAccess(view, policy, node, ownSide, otherSide).stream())
+                .toList();
+    }
+
+    private static List<RuleAccess> ruleAccess(
+            FabricStateView view,
+            AccessPolicy policy,
+            Node node,
+            Function<AccessRule, List<PolicySelector>> ownSide,
+            Function<AccessRule, List<PolicySelector>> otherSide) {
         List<AccessRule> rules = policy.expandedRules();
         List<TrafficSourceOrDestination> all = PolicyEvaluator.activeNodes(view);
         var self = TrafficSourceOrDestination.of(node);
@@ -279,7 +289,7 @@ public final class AccessPolicyResource {
     }
 
     private static SetPolicy toCommand(PolicyFile file, RestExchange exchange) {
-        return new SetPolicy(file.policy(), exchange.booleanParam("merge-tenants"), exchange.ifMatch(), file.text());
+        return new SetPolicy(file.policy(), exchange.ifMatch(), file.text());
     }
 
     private static PolicyFile parsePolicy(RestExchange exchange) {
@@ -313,11 +323,11 @@ public final class AccessPolicyResource {
     }
 
     private void remove(RestExchange exchange) {
-        boolean merge = exchange.booleanParam("merge-tenants");
+
         respondWithImpact(
                 exchange,
                 ALLOW_ALL,
-                context.api().policy().remove(exchange.actor(), exchange.requestId(), merge, exchange.ifMatch()));
+                context.api().policy().remove(exchange.actor(), exchange.requestId(), exchange.ifMatch()));
     }
 
     /**

@@ -5,7 +5,6 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.net.AddressRanges;
-import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
@@ -120,7 +119,13 @@ public final class ConnectionExplainer {
         if (declined.isPresent()) {
             return denied(declined.get());
         }
-        AccessPolicy policy = view.cluster().flatMap(Cluster::accessPolicy).orElse(null);
+        String tenant = source.attributes().tenant();
+        String targetTenant = target.attributes().tenant();
+        if (tenant != null && targetTenant != null && !tenant.equals(targetTenant)) {
+            return denied(source.text() + " and " + target.text() + " belong to different tenants");
+        }
+        String ofTenant = tenant != null && targetTenant != null ? " of tenant " + tenant : "";
+        AccessPolicy policy = view.policyBetween(tenant, targetTenant).orElse(null);
         if (policy == null) {
             return allowed("no access policy is set, so all traffic is allowed");
         }
@@ -132,7 +137,7 @@ public final class ConnectionExplainer {
                 if (rule.allows(ports)) {
                     return new PolicyExplanation(
                             true,
-                            policy.describeRule(i) + " allows it: "
+                            policy.describeRule(i) + ofTenant + " allows it: "
                                     + policy.rules().get(i),
                             i + 1);
                 }
@@ -150,7 +155,8 @@ public final class ConnectionExplainer {
                 .map(Heartbeat::filterError)
                 .map(reason -> "; however, " + target.text() + " does not enforce the policy: " + reason)
                 .orElse("");
-        return denied("no rule allows " + ports + " from " + source.text() + " to " + target.text() + warning);
+        return denied("no rule" + ofTenant + " allows " + ports + " from " + source.text() + " to " + target.text()
+                + warning);
     }
 
     /** Returns the reason if one end has declined the route to the other. A gateway still relays for its devices. */
@@ -187,7 +193,7 @@ public final class ConnectionExplainer {
                     || netmap.allowsAnyPort(b.flowEndpoint(), a);
         }
         return NodeVisibility.of(view, null)
-                .sees(view.node(a.id()).orElseThrow(), view.node(b.id()).orElseThrow());
+                .sees(view, view.node(a.id()).orElseThrow(), view.node(b.id()).orElseThrow());
     }
 
     /** Locates the source of a connection, or its destination if the source is given. */

@@ -70,8 +70,12 @@ public final class PolicyPreviewResource {
             implements FlowStore.Filter {
         @Override
         public boolean test(FlowRecord.Party source, FlowRecord.Party destination, PortRange port) {
-            return policy.firstMatchingRule(resolve(source), resolve(destination), port, view.routers())
-                    .isEmpty();
+            TrafficSourceOrDestination from = resolve(source);
+            TrafficSourceOrDestination to = resolve(destination);
+            // The cluster's policy has no say within a tenant.
+            boolean isWithinTenant = from.tenant() != null && from.tenant().equals(to.tenant());
+            return !isWithinTenant
+                    && policy.firstMatchingRule(from, to, port, view.routers()).isEmpty();
         }
 
         /** A node that has left keeps its recorded attributes, because its successor is likely to have the same. */

@@ -7,7 +7,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.policy.PolicyEvaluator;
-import io.wgfabric.core.internal.tenants.TenantIsolationHandler;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +65,8 @@ public final class PolicyProblemDetector {
         boolean expectsNode = switch (selector.kind()) {
             case ANY, INTERNET -> false;
             case NODE, ROLE, USER, USER_GROUP -> true;
-            // A tenant's rule is created before its first node joins.
-            case TAG -> !TenantIsolationHandler.isTenant(selector);
+            // A rule for tenants is written before their nodes join.
+            case TAG -> selector.tenant() == null;
             // The members of a group are reported individually.
             case GROUP -> input.policy().expandGroups(List.of(selector)).isEmpty();
             case NETWORK -> input.pools().stream().anyMatch(pool -> pool.contains(selector.prefix()));

@@ -302,10 +302,11 @@ public final class Relay implements AutoCloseable {
         if (!view.revision().equals(session.checked)) {
             session.checked = view.revision();
             session.wasContacted = false;
-            visibility = NodeVisibility.of(view, visibility);
+            NodeVisibility current = NodeVisibility.of(view, visibility);
+            visibility = current;
             session.scope = view.node(session.node)
                     .filter(Node::isActive)
-                    .map(visibility::scopeOf)
+                    .map(node -> current.scopeOf(view, node))
                     .orElse(null);
         }
         return session.scope;

@@ -73,7 +73,7 @@ final class RestRouteTable {
                         new OutageResource(support, context.presence()).routes(),
                         new AccessPolicyResource(context, support).routes(),
                         new PolicyPreviewResource(context.flows(), support).routes(),
-                        new TenantResource(support).routes(),
+                        new TenantResource(context, support).routes(),
                         new DnsResource(support).routes(),
                         new ServiceResource(context.api().services(), support, rollout::isAppliedByPeersOf).routes(),
                         new SubnetRouteResource(nodes, context.api().nodes()).routes(),

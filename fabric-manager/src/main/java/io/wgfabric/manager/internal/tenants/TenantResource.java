@@ -1,38 +1,137 @@
 package io.wgfabric.manager.internal.tenants;
 
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
 import static io.wgfabric.manager.internal.rest.routing.ApiParameter.path;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.TenantName;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Tenant;
+import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.tenants.TenantInfo;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
+import io.wgfabric.core.internal.tenants.TenantCommands.TenantCommand;
+import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.util.Comparator;
 import java.util.List;
 
 /** REST endpoints for tenants. */
 public final class TenantResource {
+    private static final ApiParameter TENANT = path("tenant", String.class, "Name of the tenant.");
+
+    private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
-    public TenantResource(AsyncRestResponder support) {
+    public TenantResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
         this.support = support;
     }
 
     public List<ApiRoute> routes() {
-        return List.of(route(PUT, "/v1/tenants/{tenant}", this::create, ADMIN)
-                .named(ApiTag.POLICY, "createTenant")
-                .describedAs("Creates a tenant, unless it exists. This adds a rule to the access policy.")
-                .parameter(path("tenant", String.class, "Name of the tenant.")));
+        return List.of(
+                route(GET, "/v1/tenants", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.TENANTS, "listTenants")
+                        .describedAs("Lists tenants, ordered by name.")
+                        .returnsPage(TenantInfo.class),
+                route(PUT, "/v1/tenants/{tenant}", this::create, ADMIN)
+                        .named(ApiTag.TENANTS, "createTenant")
+                        .describedAs("Creates a tenant, unless it exists. The cluster must have an access policy.")
+                        .parameter(TENANT)
+                        .returns(TenantInfo.class),
+                route(GET, "/v1/tenants/{tenant}", this::show, VIEWER, MANAGER)
+                        .named(ApiTag.TENANTS, "getTenant")
+                        .describedAs("Returns a tenant with its policy.")
+                        .parameter(TENANT)
+                        .returns(TenantInfo.class),
+                route(DELETE, "/v1/tenants/{tenant}", this::remove, ADMIN)
+                        .named(ApiTag.TENANTS, "removeTenant")
+                        .describedAs("Removes a tenant with all its nodes, and revokes its join tokens.")
+                        .parameter(TENANT),
+                route(GET, "/v1/tenants/{tenant}/nodes", this::listNodes, VIEWER, MANAGER)
+                        .named(ApiTag.TENANTS, "listTenantNodes")
+                        .describedAs("Lists the nodes of a tenant, ordered by ID.")
+                        .parameter(TENANT)
+                        .returnsPage(NodeInfo.class),
+                route(PUT, "/v1/tenants/{tenant}/policy", this::setPolicy, ADMIN)
+                        .named(ApiTag.TENANTS, "setTenantPolicy")
+                        .describedAs("Replaces the rules for connections between the nodes of a tenant.")
+                        .parameter(TENANT)
+                        .accepts(AccessPolicy.class)
+                        .returns(TenantInfo.class));
+    }
+
+    private void list(RestExchange exchange) {
+        support.respondToRead(
+                exchange, read -> exchange.page(read, read.view().tenants().stream(), Tenant::name, Tenant::toInfo));
+    }
+
+    private void show(RestExchange exchange) {
+        String name = name(exchange);
+        support.respondToRead(exchange, read -> find(read.view(), name).toInfo());
+    }
+
+    private void listNodes(RestExchange exchange) {
+        String name = name(exchange);
+        support.respondToRead(exchange, read -> {
+            Tenant tenant = find(read.view(), name);
+            return exchange.page(
+                    read,
+                    read.view().nodesOf(tenant.name()).stream().sorted(Comparator.comparing(Node::id)),
+                    node -> node.id().text(),
+                    node -> NodeInfoMapper.of(node, context, null));
+        });
     }
 
     private void create(RestExchange exchange) {
-        String tag = validated(() -> TenantName.toTag(exchange.pathParam("tenant")));
+        respondWithTenant(exchange, new CreateTenant(name(exchange)));
+    }
+
+    private void setPolicy(RestExchange exchange) {
+        respondWithTenant(exchange, new SetTenantPolicy(name(exchange), exchange.parseBody(AccessPolicy.class)));
+    }
+
+    private void remove(RestExchange exchange) {
         support.respondNoContent(
-                exchange, support.submit(exchange, new AddTenant(tag)).thenApply(CommandOutcome::orThrow));
+                exchange,
+                support.submit(exchange, new RemoveTenant(name(exchange))).thenApply(CommandOutcome::orThrow));
+    }
+
+    private void respondWithTenant(RestExchange exchange, TenantCommand command) {
+        support.respondAsync(
+                exchange,
+                support.submit(exchange, command).thenApply(CommandOutcome::orThrow),
+                200,
+                accepted -> find(context.fabric().view(), command.tenant()).toInfo());
+    }
+
+    private static Tenant find(FabricStateView view, String name) {
+        return view.tenant(name)
+                .orElseThrow(() -> new CommandRejectedException(
+                        new CommandRejection(ProblemType.NOT_FOUND, MessageCode.TENANT_NOT_FOUND.with(name))));
+    }
+
+    private static String name(RestExchange exchange) {
+        return validated(() -> TenantName.requireValid(exchange.pathParam("tenant")));
     }
 }

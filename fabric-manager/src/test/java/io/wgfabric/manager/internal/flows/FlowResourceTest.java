@@ -111,7 +111,7 @@ class FlowResourceTest {
     void recordsTheNodeAndRuleOfThatTime() throws Exception {
         var rule = new AccessRule(
                 "sql", List.of(PolicySelector.parse("tag:web")), List.of(PolicySelector.ANY), Optional.empty());
-        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of()), false));
+        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of())));
         enable();
         Host client = host(web);
         manager.clock.advance(Duration.ofSeconds(20));
@@ -119,7 +119,7 @@ class FlowResourceTest {
         for (int i = 0; i < 2; i++) {
             assertThrows(CommandRejectedException.class, () -> apply(new SetHub(NodeId.of(1), true)));
         }
-        apply(new SetPolicy(null, false));
+        apply(new SetPolicy(null));
         apply(new RemoveNode(web.id(), "gone"));
         apply(new ReleaseAddress(client.address()));
         JoinedNode successor = join(
@@ -190,7 +190,7 @@ class FlowResourceTest {
         List<AccessRule> rules = Stream.of("internet", "203.0.113.0/24")
                 .map(to -> new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse(to)), null))
                 .toList();
-        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, List.of()), false));
+        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), rules, List.of())));
         enable();
         report(web, 0, entry(host(web), new Host(Address.parse("203.0.113.9"), null, null), 1));
 
@@ -269,7 +269,7 @@ class FlowResourceTest {
     void nodeCannotBlameANodeThatCannotReachIt() throws Exception {
         JoinedNode phone = join("phone", CreateTokenRequest.builder());
         var rule = new AccessRule(List.of(PolicySelector.parse("tag:web")), List.of(PolicySelector.ANY), null);
-        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of()), false));
+        apply(new SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), List.of())));
         enable();
         var report = new FlowReport(
                 new RequestId("report"),

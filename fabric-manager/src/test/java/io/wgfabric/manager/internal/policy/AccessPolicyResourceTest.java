@@ -86,7 +86,7 @@ class AccessPolicyResourceTest extends ManagerTestBase {
             PUT  | /v1/policy      | {'rules':[],'rules':[{'from':['*'],'to':['*']}]}                | duplicate
             PUT  | /v1/policy      | {'rules':[],'tests':[{'from':'*','to':'*'}]}                    | checks nothing
             POST | /v1/policy/test | {'rules':[],'tests':[{'from':'*','to':'*'}]}                    | checks nothing
-            PUT  | /v1/policy?merge-tenants= | {'rules':[]}                                          | true or false
+            DELETE | /v1/nodes/n-0000000000001?keep-token= | {}                                      | true or false
             POST | /v1/tokens      | {'role':'peer','uses':0.5}                                      | uses
             POST | /v1/tokens      | {'role':'peer','needsApproval':''}                              | needsApproval
             POST | /v1/devices     | {'name':'guest','ttlSeconds':null}                              | ttlSeconds

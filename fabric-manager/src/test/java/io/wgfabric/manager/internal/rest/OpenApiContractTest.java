@@ -10,6 +10,9 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -144,6 +147,7 @@ class OpenApiContractTest extends ManagerTestBase {
     void pagesAddUpToFullList() throws Exception {
         // Each request would otherwise change the last use of the credential.
         manager.clock.freeze();
+        manager.submit(new SetPolicy(AccessPolicy.EMPTY.allowAllPorts("*", "*")));
         List<TunnelStatus> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             NodeId node = ApiAuthorizationFixture.newNode(manager);
@@ -152,6 +156,12 @@ class OpenApiContractTest extends ManagerTestBase {
             manager.context.presence().recordHeartbeat(node, heartbeat);
             pairs.add(TunnelStatus.direct(node, null)); // null: the handshake age would change between responses
             manager.issueToken(CreateTokenRequest.builder().owner("user" + i).build());
+            manager.submit(new CreateTenant("t" + i));
+            manager.join(
+                    "box-" + i,
+                    NodeRole.PEER,
+                    manager.issueToken(CreateTokenRequest.builder().tenant("t0").build())
+                            .text());
         }
         Heartbeat withPairs = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
                 .peers(3)
@@ -168,7 +178,7 @@ class OpenApiContractTest extends ManagerTestBase {
                 continue;
             }
             lists++;
-            String path = route.substring(4).replace("{id}", "m1");
+            String path = route.substring(4).replace("{id}", "m1").replace("{tenant}", "t0");
             JsonNode allItems = operator.send("GET", path).json().path("items");
             List<JsonNode> pagedItems = new ArrayList<>();
             @Nullable String next = "";

@@ -80,6 +80,7 @@ class ReplicationAuthorizerTest {
                 null,
                 null,
                 null,
+                null,
                 null));
         for (int manager = 1; manager <= 3; manager++) {
             submit(
@@ -167,6 +168,7 @@ class ReplicationAuthorizerTest {
                 address,
                 false,
                 false,
+                null,
                 null,
                 null,
                 null,

@@ -133,6 +133,7 @@ public final class ApiAuthorizationFixture implements AutoCloseable {
                 null,
                 null,
                 null,
+                null,
                 null));
         return newNode(manager, token);
     }

@@ -17,6 +17,7 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.devices.DeviceService;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
@@ -26,9 +27,12 @@ import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -253,7 +257,15 @@ public final class SampleRequests {
         if (path.equals("/v1/sign-in/device") || path.equals("/v1/join/sign-in")) {
             manager.identities().configure();
         }
+        if (route.equals("DELETE /v1/policy")) {
+            // A cluster with tenants must keep a policy.
+            manager.view().tenants().forEach(tenant -> manager.submit(new RemoveTenant(tenant.name())));
+        }
         if (path.contains("{tenant}")) {
+            if (manager.view().cluster().orElseThrow().accessPolicy().isEmpty()) {
+                manager.submit(new SetPolicy(AccessPolicy.EMPTY.allowAllPorts("*", "*")));
+            }
+            manager.submit(new CreateTenant("acme"));
             return path.replace("{tenant}", "acme");
         }
         if (path.contains("{user}")) {

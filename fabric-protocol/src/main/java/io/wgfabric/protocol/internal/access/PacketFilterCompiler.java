@@ -25,6 +25,12 @@ public final class PacketFilterCompiler {
     private final Collection<TrafficSourceOrDestination> nodes;
     private final List<Prefix> pools;
 
+    /**
+     * Whether an address of the pools can belong to a tenant. If so, {@code *} and address ranges stand for the addresses
+     * of the nodes that they match, and not for whole parts of the pools.
+     */
+    private final boolean hasTenants;
+
     private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
     private final Map<Integer, List<Prefix>> destinationsByRuleIndex = new HashMap<>();
     private final Map<PolicySelector, List<TrafficSourceOrDestination>> nodesBySelector = new HashMap<>();
@@ -35,13 +41,16 @@ public final class PacketFilterCompiler {
         this.rules = List.copyOf(rules);
         this.nodes = nodes;
         this.pools = List.copyOf(pools);
-        // Each tenant has its own tag, so a search of all nodes per tag would take quadratic time.
+        hasTenants = nodes.stream().anyMatch(node -> node.tenant() != null)
+                || rules.stream()
+                        .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
+                        .anyMatch(selector -> selector.tenant() != null);
+        // Each tenant has its own selectors, so a search of all nodes per selector would take quadratic time.
         for (TrafficSourceOrDestination node : nodes) {
-            for (String tag : node.tags()) {
-                nodesBySelector
-                        .computeIfAbsent(PolicySelector.ofLabel(tag), key -> new ArrayList<>())
-                        .add(node);
-            }
+            node.labelSelectors()
+                    .forEach(selector -> nodesBySelector
+                            .computeIfAbsent(selector, key -> new ArrayList<>())
+                            .add(node));
         }
     }
 
@@ -116,7 +125,7 @@ public final class PacketFilterCompiler {
         return filter;
     }
 
-    private static List<Prefix> matchingSubnets(List<PolicySelector> to, List<Prefix> subnetRoutes) {
+    private List<Prefix> matchingSubnets(List<PolicySelector> to, List<Prefix> subnetRoutes) {
         TreeSet<Prefix> matches = new TreeSet<>();
         for (PolicySelector selector : to) {
             for (Prefix network : subnetRoutes) {
@@ -124,11 +133,17 @@ public final class PacketFilterCompiler {
                     matches.add(network);
                 } else if (selector.kind() == Kind.NETWORK && selector.prefix().overlaps(network)) {
                     Prefix selected = selector.prefix();
-                    matches.add(network.contains(selected) ? selected : network);
+                    Prefix match = network.contains(selected) ? selected : network;
+                    // As a destination, a /0 is the internet, which does not include the pools.
+                    matches.addAll(match.length() == 0 ? List.of(match) : withoutTenants(match));
                 }
             }
         }
         return List.copyOf(matches);
+    }
+
+    private List<Prefix> withoutTenants(Prefix range) {
+        return hasTenants ? range.minus(pools) : List.of(range);
     }
 
     private List<Prefix> sources(int ruleIndex) {
@@ -137,7 +152,7 @@ public final class PacketFilterCompiler {
     }
 
     private List<Prefix> addressesOf(List<PolicySelector> selectors) {
-        return selectors.contains(PolicySelector.ANY)
+        return !hasTenants && selectors.contains(PolicySelector.ANY)
                 ? pools
                 : selectors.stream()
                         .flatMap(selector -> nodesMatching(selector).stream())
@@ -156,7 +171,7 @@ public final class PacketFilterCompiler {
         TreeSet<Prefix> prefixes = new TreeSet<>(addressesOf(from));
         from.stream()
                 .filter(selector -> selector.kind() == Kind.NETWORK)
-                .forEach(selector -> prefixes.add(selector.prefix()));
+                .forEach(selector -> prefixes.addAll(withoutTenants(selector.prefix())));
         return List.copyOf(prefixes);
     }
 }

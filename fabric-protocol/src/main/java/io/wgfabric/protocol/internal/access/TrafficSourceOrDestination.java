@@ -11,6 +11,7 @@ import io.wgfabric.api.policy.PolicySelector;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,16 +74,34 @@ public record TrafficSourceOrDestination(
         return new TrafficSourceOrDestination(null, null, Set.of(), List.of(network));
     }
 
+    /** Returns the tenant of the node. Null if it has none, and for a subnet. */
+    public @Nullable String tenant() {
+        return name == null ? null : name.tenant();
+    }
+
+    /** Returns the selectors that match by a label or by the tenant alone, so that callers can index the nodes. */
+    public Stream<PolicySelector> labelSelectors() {
+        Stream<PolicySelector> labels = tags.stream().map(PolicySelector::ofLabel);
+        String tenant = tenant();
+        return tenant == null
+                ? labels
+                : Stream.concat(Stream.of(PolicySelector.ANY), labels)
+                        .flatMap(selector -> Stream.of(selector.withTenant(tenant), selector.withTenant("*")));
+    }
+
     /**
      * Returns whether an ACL selector matches this source or destination. A group selector never matches, so expand
-     * groups first.
+     * groups first. The node of a tenant matches only selectors that name its tenant.
      */
     public boolean matches(PolicySelector selector) {
+        if (!selector.coversTenant(tenant())) {
+            return false;
+        }
         return switch (selector.kind()) {
             case ANY -> role != null;
             case TAG, USER, USER_GROUP -> tags.contains(selector.label());
             case ROLE -> role != null && selector.matchesRole(role);
-            case NODE -> name != null && name.text().equals(selector.value());
+            case NODE -> name != null && name.label().equals(selector.value());
             case NETWORK ->
                 prefixes.stream().anyMatch(prefix -> selector.prefix().contains(prefix));
             case INTERNET -> role == null && prefixes.stream().allMatch(TrafficSourceOrDestination::isInternet);

@@ -258,7 +258,8 @@ public record Netmap(
      * @param api the REST API address of a manager
      * @param hub whether the node was explicitly made a hub or not; null for its role's default
      * @param routes the subnets currently routed to the node; null if there are none
-     * @param tags the node's {@linkplain Node#labels labels} that the access policy references; null if there are none
+     * @param tags the node's {@linkplain Node#labels labels} that the access policy references, or all of them if
+     *     the node has a tenant; null if there are none
      * @param gateway a device's current gateway, or a gateway's own ID; null for other nodes
      * @param services the services of which the node is a healthy replica
      */
@@ -319,7 +320,9 @@ public record Netmap(
         static Member of(Node node, Set<String> policyTags) {
             @Nullable SortedSet<String> tags = null;
             Set<String> labels = node.labels();
-            if (!Collections.disjoint(labels, policyTags)) {
+            if (node.tenant() != null && !labels.isEmpty()) {
+                tags = new TreeSet<>(labels);
+            } else if (!Collections.disjoint(labels, policyTags)) {
                 tags = new TreeSet<>(labels);
                 tags.retainAll(policyTags);
             }
@@ -511,12 +514,32 @@ public record Netmap(
                 view.signingKeyGenerations(SigningKeyType.CA).newest() == 1 ? null : caCertificates(view),
                 topology == Topology.MESH ? null : topology,
                 null,
-                cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
+                rulesForAll(view, members),
                 dns.equals(DnsSettings.DEFAULT) ? null : dns,
                 cluster.gateways(),
                 null,
                 null,
                 cluster.meshSettings().flowLogs() ? true : null);
+    }
+
+    /**
+     * Returns the rules of the nodes that see all members. In the hub topology, these nodes forward the traffic within
+     * tenants, so they also get the rules of the members' tenants.
+     */
+    static @Nullable List<AccessRule> rulesForAll(FabricStateView view, List<Member> members) {
+        Cluster cluster = view.cluster().orElseThrow();
+        List<AccessRule> shared =
+                cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null);
+        if (shared == null || cluster.meshSettings().topology() != Topology.HUB) {
+            return shared;
+        }
+        Stream<AccessRule> ofTenants = members.stream()
+                .flatMap(member -> Stream.ofNullable(member.name().tenant()))
+                .distinct()
+                .sorted()
+                .flatMap(name -> view.tenant(name).stream())
+                .flatMap(tenant -> tenant.confinedPolicy().expandedRules().stream());
+        return Stream.concat(shared.stream(), ofTenants).toList();
     }
 
     /**

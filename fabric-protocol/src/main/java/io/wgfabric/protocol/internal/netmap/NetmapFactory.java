@@ -9,8 +9,10 @@ import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.protocol.internal.access.PacketFilterCompiler;
@@ -25,6 +27,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -51,9 +54,18 @@ public final class NetmapFactory {
         public static final Audience ALL = new Audience(Scope.ALL, null);
     }
 
-    /** An active node, and the versions at which this factory first saw this state of it, and saw it in this audience. */
+    /**
+     * An active node, and the versions at which this factory first saw this state of it, and saw it in this audience.
+     *
+     * @param tenantPolicy the policy of the node's tenant; null if it has none
+     */
     private record NodeEntry(
-            Node node, Member member, Audience audience, StateVersion since, StateVersion audienceSince) {
+            Node node,
+            @Nullable AccessPolicy tenantPolicy,
+            Member member,
+            Audience audience,
+            StateVersion since,
+            StateVersion audienceSince) {
         Scope scope() {
             return audience.scope();
         }
@@ -77,6 +89,9 @@ public final class NetmapFactory {
 
     /** Lets the cost of finding a node's peers follow their number, instead of the size of the cluster. */
     private final Map<Scope, SortedMap<NodeId, Member>> membersByScope = new HashMap<>();
+
+    /** The keys of {@link #membersByScope} by tenant, so that the nodes of one tenant need not search all others. */
+    private final Map<Optional<String>, Set<Scope>> scopesByTenant = new HashMap<>();
 
     /** The last version that changed anything that the nodes of a scope know of the others. */
     private final Map<Scope, StateVersion> changedAt = new HashMap<>();
@@ -122,7 +137,7 @@ public final class NetmapFactory {
         for (NodeId id : ids) {
             Node node = view.node(id).filter(Node::isActive).orElse(null);
             NodeEntry old = entries.get(id);
-            if (old != null && old.node() == node && !force) {
+            if (old != null && old.node() == node && old.tenantPolicy() == tenantPolicy(old.node()) && !force) {
                 continue;
             }
             if (old != null) {
@@ -138,11 +153,18 @@ public final class NetmapFactory {
         return changed;
     }
 
+    private @Nullable AccessPolicy tenantPolicy(Node node) {
+        return view.tenant(node.tenant()).map(Tenant::policy).orElse(null);
+    }
+
     private void add(NodeEntry entry) {
         NodeId id = entry.node().id();
         entries.put(id, entry);
         allMembers.put(id, entry.member());
         membersByScope.computeIfAbsent(entry.scope(), scope -> new TreeMap<>()).put(id, entry.member());
+        scopesByTenant
+                .computeIfAbsent(Optional.ofNullable(entry.scope().tenant()), tenant -> new HashSet<>())
+                .add(entry.scope());
     }
 
     private void remove(NodeEntry entry) {
@@ -153,16 +175,23 @@ public final class NetmapFactory {
             members.remove(id);
             return members.isEmpty() ? null : members;
         });
+        if (!membersByScope.containsKey(entry.scope())) {
+            scopesByTenant.computeIfPresent(Optional.ofNullable(entry.scope().tenant()), (tenant, scopes) -> {
+                scopes.remove(entry.scope());
+                return scopes.isEmpty() ? null : scopes;
+            });
+        }
     }
 
     private NodeEntry newEntry(Node node, @Nullable NodeEntry old) {
-        Scope scope = visibility.scopeOf(node);
+        Scope scope = visibility.scopeOf(view, node);
         var audience = new Audience(scope, scope.sees(scope) ? null : node.id());
         StateVersion version = stateVersion();
         Member member = Member.of(node, policyTags);
         // Cached netmaps keep the old instance, so an equal one would double their memory.
         return new NodeEntry(
                 node,
+                tenantPolicy(node),
                 old != null && old.member().equals(member) ? old.member() : member,
                 audience,
                 version,
@@ -176,14 +205,15 @@ public final class NetmapFactory {
 
         // The routes of a router can concern even the nodes from which it is hidden.
         boolean hasRouter = changed.stream().anyMatch(entry -> entry.node().isRouter());
-        Scope sources = hasRouter
-                ? Scope.ALL
-                : Scope.union(changed.stream().map(NodeEntry::scope).toList());
+        Predicate<Scope> isConnected = Scope.connectedToAny(
+                hasRouter
+                        ? List.of(Scope.ALL)
+                        : changed.stream().map(NodeEntry::scope).toList());
         boolean affectsSpokes = hasRouter
                 || header.rules() != null
                 || changed.stream().anyMatch(entry -> !entry.scope().isSpoke());
         StateVersion version = stateVersion();
-        Predicate<Scope> isAffected = scope -> scope.isConnectedTo(sources) && (affectsSpokes || !scope.isSpoke());
+        Predicate<Scope> isAffected = scope -> isConnected.test(scope) && (affectsSpokes || !scope.isSpoke());
         peersByScope.keySet().removeIf(isAffected);
         changedAt.replaceAll((scope, old) -> isAffected.test(scope) ? version : old);
         changed.forEach(entry -> changedAt.putIfAbsent(entry.scope(), version));
@@ -227,7 +257,7 @@ public final class NetmapFactory {
     public Netmap netmap(Audience audience) {
         Scope scope = audience.scope();
         Peers peers = peersByScope.computeIfAbsent(scope, this::findPeers);
-        List<AccessRule> rules = rulesOf(scope);
+        List<AccessRule> rules = scope.equals(Scope.ALL) ? Netmap.rulesForAll(view, peers.members()) : scope.rules();
         if (audience.receiver() == null) {
             return header.scopedTo(
                     peers.members(), null, rules, dnsOf(audience), hiddenRoutes(audience, route -> false));
@@ -253,8 +283,12 @@ public final class NetmapFactory {
                 members, spoke, spoke == null ? rules : null, dnsOf(audience), hiddenRoutes(audience, omitted));
     }
 
-    private @Nullable List<AccessRule> rulesOf(Scope scope) {
-        return scope.rules() == null ? header.rules() : scope.rules();
+    /** Returns the scopes with members, except those of other tenants than that of the given scope. */
+    private Stream<Scope> candidates(Scope scope) {
+        return scope.tenant() == null
+                ? membersByScope.keySet().stream()
+                : Stream.of(Optional.<String>empty(), Optional.of(scope.tenant()))
+                        .flatMap(tenant -> scopesByTenant.getOrDefault(tenant, Set.of()).stream());
     }
 
     private Peers findPeers(Scope scope) {
@@ -263,11 +297,11 @@ public final class NetmapFactory {
         }
         List<Member> visible = new ArrayList<>();
         List<Member> behindHubs = new ArrayList<>();
-        membersByScope.forEach((other, members) -> {
-            if (scope.isConnectedTo(other)) {
-                (scope.sees(other) ? visible : behindHubs).addAll(members.values());
-            }
-        });
+        candidates(scope)
+                .filter(scope::isConnectedTo)
+                .forEach(other -> (scope.sees(other) ? visible : behindHubs)
+                        .addAll(Objects.requireNonNull(membersByScope.get(other))
+                                .values()));
         visible.sort(Comparator.comparing(Member::id));
         behindHubs.sort(Comparator.comparing(Member::id));
         // An exit node needs a direct tunnel, so default routes are omitted.
@@ -276,7 +310,7 @@ public final class NetmapFactory {
                 .filter(route -> route.length() > 0)
                 .sorted()
                 .toList();
-        List<AccessRule> rules = rulesOf(scope);
+        List<AccessRule> rules = scope.rules();
         if (rules == null || !scope.isSpoke()) {
             return new Peers(visible, routes, null);
         }

@@ -12,8 +12,11 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicySelector.Kind;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,13 +26,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which nodes may know of each other. Under an access policy, two nodes do if a rule allows a connection between
  * them in either direction. A router counts as its subnets too, and an exit node as the internet. The nodes that serve
- * the whole cluster see every node, and are seen by all. Thread-safe.
+ * the whole cluster see every node, and are seen by all. The nodes of different tenants never know of each other,
+ * whatever the rules say. Thread-safe.
  */
 public final class NodeVisibility {
 
@@ -38,28 +44,41 @@ public final class NodeVisibility {
      */
     public static final class Scope {
         /** The scope of the nodes that see everything, which are all nodes of a mesh without a policy. */
-        public static final Scope ALL = new Scope(new BitSet(), new BitSet(), null, false);
+        public static final Scope ALL = new Scope(new BitSet(), new BitSet(), null, false, null);
 
-        private static final Scope UNRESTRICTED_SPOKE = new Scope(new BitSet(), new BitSet(), null, true);
+        private static final Scope UNRESTRICTED_SPOKE = new Scope(new BitSet(), new BitSet(), null, true, null);
 
-        /** The indexes of the rules that have the node as a source, and as a destination. */
+        /**
+         * The indexes of the rules that have the node as a source, and as a destination. The rules of the node's tenant
+         * follow those of the cluster.
+         */
         private final BitSet asSource;
 
         private final BitSet asDestination;
         private final @Nullable List<AccessRule> rules;
         private final boolean isSpoke;
+        private final @Nullable String tenant;
         private final int hash;
 
-        private Scope(BitSet asSource, BitSet asDestination, @Nullable List<AccessRule> rules, boolean isSpoke) {
+        private Scope(
+                BitSet asSource,
+                BitSet asDestination,
+                @Nullable List<AccessRule> rules,
+                boolean isSpoke,
+                @Nullable String tenant) {
             this.asSource = asSource;
             this.asDestination = asDestination;
             this.rules = rules;
             this.isSpoke = isSpoke;
-            hash = Objects.hash(asSource, asDestination, rules, isSpoke);
+            this.tenant = tenant;
+            hash = Objects.hash(asSource, asDestination, rules, isSpoke, tenant);
         }
 
         /** Returns whether the policy lets the nodes of two scopes know of each other. The relation is symmetric. */
         public boolean isConnectedTo(Scope other) {
+            if (tenant != null && other.tenant != null && !tenant.equals(other.tenant)) {
+                return false;
+            }
             return rules == null
                     || other.rules == null
                     || asSource.intersects(other.asDestination)
@@ -75,23 +94,41 @@ public final class NodeVisibility {
             return isSpoke;
         }
 
+        @Nullable String tenant() {
+            return tenant;
+        }
+
         /** Returns the rules that concern the node, without the selectors of hidden nodes. Null if nothing is hidden. */
         @Nullable List<AccessRule> rules() {
             return rules;
         }
 
-        /** Returns a scope that is connected to everything that one of the given scopes is connected to. */
-        static Scope union(Collection<Scope> scopes) {
+        /** Matches the scopes that are connected to one of the given ones. A match does not depend on their number. */
+        static Predicate<Scope> connectedToAny(Collection<Scope> scopes) {
+            Scope all = union(scopes.stream());
+            Scope shared = union(scopes.stream().filter(scope -> scope.tenant == null));
+            Map<String, Scope> byTenant = new HashMap<>();
+            for (Scope scope : scopes) {
+                if (scope.tenant != null) {
+                    byTenant.merge(scope.tenant, scope, (first, second) -> union(Stream.of(first, second)));
+                }
+            }
+            return scope -> scope.tenant == null
+                    ? scope.isConnectedTo(all)
+                    : scope.isConnectedTo(shared) || scope.isConnectedTo(byTenant.getOrDefault(scope.tenant, shared));
+        }
+
+        private static Scope union(Stream<Scope> scopes) {
             BitSet sources = new BitSet();
             BitSet destinations = new BitSet();
-            for (Scope scope : scopes) {
+            for (Scope scope : scopes.toList()) {
                 if (scope.rules == null) {
                     return ALL;
                 }
                 sources.or(scope.asSource);
                 destinations.or(scope.asDestination);
             }
-            return new Scope(sources, destinations, List.of(), false);
+            return new Scope(sources, destinations, List.of(), false, null);
         }
 
         @Override
@@ -99,6 +136,7 @@ public final class NodeVisibility {
             return this == object
                     || (object instanceof Scope other
                             && isSpoke == other.isSpoke
+                            && Objects.equals(tenant, other.tenant)
                             && asSource.equals(other.asSource)
                             && asDestination.equals(other.asDestination)
                             && Objects.equals(rules, other.rules));
@@ -111,7 +149,12 @@ public final class NodeVisibility {
     }
 
     /** All that a scope depends on. Most nodes have the same traits as many others. */
-    private record Traits(Set<PolicySelector> selectors, boolean isSpoke, boolean isExitNode) {}
+    private record Traits(
+            Set<PolicySelector> selectors,
+            boolean isSpoke,
+            boolean isExitNode,
+            @Nullable String tenant,
+            List<AccessRule> tenantRules) {}
 
     private final Cluster cluster;
     private final @Nullable List<AccessRule> rules;
@@ -153,11 +196,12 @@ public final class NodeVisibility {
     }
 
     /** Returns whether two active nodes are in each other's netmaps. A node is always in its own. */
-    public boolean sees(Node a, Node b) {
-        return a.id().equals(b.id()) || scopeOf(a).sees(scopeOf(b));
+    public boolean sees(FabricStateView view, Node a, Node b) {
+        return a.id().equals(b.id()) || scopeOf(view, a).sees(scopeOf(view, b));
     }
 
-    public Scope scopeOf(Node node) {
+    /** @param view supplies the rules of the node's tenant, which are not indexed in advance */
+    public Scope scopeOf(FabricStateView view, Node node) {
         boolean hasHubs = cluster.meshSettings().topology() == Topology.HUB;
         if (node.isManager() || node.isGateway() || (hasHubs && node.isHub())) {
             return Scope.ALL;
@@ -169,10 +213,15 @@ public final class NodeVisibility {
         }
         // Standby routes count, so that a failover does not change who sees whom.
         List<Prefix> subnets = subnets(node);
+        List<AccessRule> tenantRules = view.tenant(node.tenant())
+                .map(tenant -> tenant.confinedPolicy().expandedRules())
+                .orElse(List.of());
         var traits = new Traits(
-                matchingSelectors(node, subnets),
+                matchingSelectors(node, subnets, tenantRules),
                 isSpoke,
-                subnets.size() < node.routing().approved().size());
+                subnets.size() < node.routing().approved().size(),
+                node.tenant(),
+                tenantRules);
         if (scopes.size() > ClusterLimits.MAX_NODES) {
             scopes.clear();
         }
@@ -185,24 +234,31 @@ public final class NodeVisibility {
                 .toList();
     }
 
-    private Set<PolicySelector> matchingSelectors(Node node, List<Prefix> subnets) {
+    private Set<PolicySelector> matchingSelectors(Node node, List<Prefix> subnets, List<AccessRule> tenantRules) {
         Set<PolicySelector> matches = new HashSet<>();
-        matches.add(PolicySelector.ANY);
-        matches.add(new PolicySelector(Kind.NODE, node.name().text()));
-        Optional.ofNullable(roles.get(node.role())).ifPresent(matches::add);
-        node.labels().forEach(label -> matches.add(PolicySelector.ofLabel(label)));
-        List<Address> addresses = node.usableAddresses();
-        ranges.forEach((selector, range) -> {
-            if (addresses.stream().anyMatch(range::contains) || subnets.stream().anyMatch(range::overlaps)) {
-                matches.add(selector);
-            }
-        });
-        matches.removeIf(selector -> !rulesBySource.containsKey(selector) && !rulesByDestination.containsKey(selector));
+        matches.add(PolicySelector.of(node.name()));
+        TrafficSourceOrDestination.of(node).labelSelectors().forEach(matches::add);
+        if (node.tenant() == null) {
+            matches.add(PolicySelector.ANY);
+            Optional.ofNullable(roles.get(node.role())).ifPresent(matches::add);
+            List<Address> addresses = node.usableAddresses();
+            ranges.forEach((selector, range) -> {
+                if (addresses.stream().anyMatch(range::contains)
+                        || subnets.stream().anyMatch(range::overlaps)) {
+                    matches.add(selector);
+                }
+            });
+        }
+        matches.removeIf(selector -> !rulesBySource.containsKey(selector)
+                && !rulesByDestination.containsKey(selector)
+                && tenantRules.stream()
+                        .noneMatch(rule ->
+                                rule.from().contains(selector) || rule.to().contains(selector)));
         return matches;
     }
 
     private Scope newScope(Traits traits) {
-        List<AccessRule> all = Objects.requireNonNull(rules);
+        List<AccessRule> all = new ArrayList<>(Objects.requireNonNull(rules));
         Set<PolicySelector> sources = traits.selectors();
         Set<PolicySelector> destinations = new HashSet<>(sources);
         if (traits.isExitNode()) {
@@ -210,6 +266,11 @@ public final class NodeVisibility {
         }
         BitSet asSource = lookUp(sources, rulesBySource);
         BitSet asDestination = lookUp(destinations, rulesByDestination);
+        for (AccessRule rule : traits.tenantRules()) {
+            asSource.set(all.size(), !Collections.disjoint(sources, rule.from()));
+            asDestination.set(all.size(), !Collections.disjoint(destinations, rule.to()));
+            all.add(rule);
+        }
         // The other sources of a rule are hidden from a source, unless it is also a destination, and vice versa.
         List<AccessRule> own = IntStream.range(0, all.size())
                 .filter(i -> asSource.get(i) || asDestination.get(i))
@@ -221,7 +282,7 @@ public final class NodeVisibility {
                         all.get(i).ports().orElse(null)))
                 .toList();
 
-        return new Scope(asSource, asDestination, own, traits.isSpoke());
+        return new Scope(asSource, asDestination, own, traits.isSpoke(), traits.tenant());
     }
 
     private static BitSet lookUp(Set<PolicySelector> selectors, Map<PolicySelector, BitSet> index) {

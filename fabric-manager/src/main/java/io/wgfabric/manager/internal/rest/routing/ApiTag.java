@@ -14,6 +14,8 @@ public enum ApiTag {
     DNS,
     /** Give the healthy nodes of a tag one DNS name. */
     SERVICES,
+    /** Isolate customers' peers from each other, with their own names and rules. */
+    TENANTS,
     /** Manage the address pools, and reserve overlay addresses. */
     IPAM,
     /** Configure the topology and key rotation, and inspect the tunnels between nodes. */

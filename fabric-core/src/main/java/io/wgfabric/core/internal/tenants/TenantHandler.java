@@ -1,0 +1,130 @@
+package io.wgfabric.core.internal.tenants;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Tenant;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector.Kind;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.nodes.NameGuard;
+import io.wgfabric.core.internal.nodes.NodeCommandHandler;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
+import io.wgfabric.core.internal.tokens.TokenHandler;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/** Handles the commands for tenants. None of them visits the nodes, tokens or rules of another tenant. */
+public final class TenantHandler {
+    private static final Set<Kind> SELECTOR_KINDS = Set.of(Kind.ANY, Kind.TAG, Kind.NODE);
+
+    private TenantHandler() {}
+
+    static CommandHandlerResult create(StateTransaction tx, CreateTenant command) {
+        String name = command.tenant();
+        String subject = command.subject();
+        if (tx.tenants.containsKey(name)) {
+            return accepted(subject, MessageCode.TENANT_EXISTS);
+        }
+        if (tx.requireCluster().accessPolicy().isEmpty()) {
+            return rejected(subject, ProblemType.INVALID, MessageCode.TENANT_NEEDS_POLICY);
+        }
+        if (tx.requireCluster().dns().subdomains().anyMatch(name::equals)) {
+            return rejected(subject, ProblemType.NAME_TAKEN, MessageCode.TENANT_SUBDOMAIN_IN_USE, name);
+        }
+        if (tx.tenants.size() >= ClusterLimits.MAX_TENANTS) {
+            return rejected(
+                    subject, ProblemType.LIMIT_REACHED, MessageCode.TENANT_LIMIT_REACHED, ClusterLimits.MAX_TENANTS);
+        }
+        tx.tenants = tx.tenants.plus(name, new Tenant(name, tx.time, Tenant.DEFAULT_POLICY, TreePSet.empty()));
+        tx.events.add(new Event.TenantChanged(name));
+        return accepted(subject);
+    }
+
+    static CommandHandlerResult setPolicy(StateTransaction tx, SetTenantPolicy command) {
+        Tenant tenant = tx.tenants.get(command.tenant());
+        if (tenant == null) {
+            return notFound(command.subject(), command.tenant());
+        }
+        Message error = validate(command.policy()).orElse(null);
+        if (error != null) {
+            return rejected(command.subject(), ProblemType.INVALID, error);
+        }
+        Tenant updated = tenant.withPolicy(command.policy());
+        CommandHandlerResult unapproved = NameGuard.validateReferences(tx, command.subject(), updated.confinedPolicy());
+        if (unapproved != null) {
+            return unapproved;
+        }
+        tx.tenants = tx.tenants.plus(tenant.name(), updated);
+        for (Node node : tx.nodeTable.ofTenant(tenant.name())) {
+            tx.nodeTable = tx.nodeTable.markChanged(node.id());
+        }
+        tx.events.add(new Event.TenantChanged(tenant.name()));
+        return accepted(command.subject());
+    }
+
+    private static Optional<Message> validate(AccessPolicy policy) {
+        boolean isSupported = policy.groups().isEmpty()
+                && policy.tests().isEmpty()
+                && policy.selectors().count() <= ClusterLimits.MAX_TENANT_SELECTORS
+                && policy.selectors()
+                        .allMatch(selector -> selector.tenant() == null && SELECTOR_KINDS.contains(selector.kind()));
+        return isSupported
+                ? policy.validationError()
+                : Optional.of(MessageCode.TENANT_POLICY_INVALID.with(ClusterLimits.MAX_TENANT_SELECTORS));
+    }
+
+    static CommandHandlerResult remove(StateTransaction tx, RemoveTenant command) {
+        Tenant tenant = tx.tenants.get(command.tenant());
+        if (tenant == null) {
+            return notFound(command.subject(), command.tenant());
+        }
+        // A tenant that is created later under the same name must not admit the holders of these tokens.
+        for (TokenId id : tenant.tokens()) {
+            TokenHandler.markRevoked(tx, Objects.requireNonNull(tx.tokens.get(id)));
+        }
+        for (Node node : tx.nodeTable.ofTenant(tenant.name())) {
+            // The removal of one node can start the key rotation of another, so the record is read again.
+            Node current = Objects.requireNonNull(tx.nodes().get(node.id()));
+            NodeCommandHandler.delete(tx, current, MessageCode.TENANT_REMOVED.with());
+        }
+        tx.tenants = tx.tenants.minus(tenant.name());
+        tx.events.add(new Event.TenantChanged(tenant.name()));
+        return accepted(command.subject());
+    }
+
+    /** Updates the list of a tenant's tokens, unless there is no such tenant. */
+    public static void updateTokens(
+            StateTransaction tx, @Nullable String name, UnaryOperator<TreePSet<TokenId>> change) {
+        Tenant tenant = name == null ? null : tx.tenants.get(name);
+        if (tenant != null) {
+            TreePSet<TokenId> tokens = tenant.tokens() instanceof TreePSet<TokenId> persistent
+                    ? persistent
+                    : TreePSet.from(tenant.tokens());
+            tx.tenants = tx.tenants.plus(tenant.name(), tenant.withTokens(change.apply(tokens)));
+        }
+    }
+
+    public static CommandHandlerResult notFound(Object subject, String tenant) {
+        return rejected(subject, ProblemType.NOT_FOUND, MessageCode.TENANT_NOT_FOUND, tenant);
+    }
+
+    /** Returns the rejection of a role that would let a tenant's node act for the whole cluster, or share its users. */
+    public static CommandHandlerResult unsupported(Object subject) {
+        return rejected(subject, ProblemType.INVALID, MessageCode.TENANT_FEATURE_UNSUPPORTED);
+    }
+}
