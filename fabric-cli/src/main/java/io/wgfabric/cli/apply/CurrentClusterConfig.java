@@ -66,7 +66,7 @@ final class CurrentClusterConfig {
     final DnsConfig dns;
     final SortedMap<String, ServiceConfig> services = new TreeMap<>();
 
-    /** The currently valid join tokens by ID, newest first. */
+    /** The currently valid join tokens by ID, newest first. Those of tenants are not part of the configuration. */
     final Map<String, TokenConfig> tokens = new LinkedHashMap<>();
 
     final List<JoinRule> joinRules;
@@ -107,7 +107,7 @@ final class CurrentClusterConfig {
         List<TokenInfo> allTokens = client.tokens().list();
         Map<TokenId, String> owners = TokenCommand.ownerNames(client, allTokens);
         allTokens.stream()
-                .filter(token -> token.state().equals("valid"))
+                .filter(token -> token.state().equals("valid") && token.tenant() == null)
                 .sorted(Comparator.comparing(TokenInfo::expires).reversed())
                 .forEach(token -> tokens.put(token.id().text(), tokenConfig(token, owners.get(token.id()))));
         joinRules = client.signIn().joinRules().items().stream()

@@ -49,7 +49,7 @@ import tools.jackson.databind.node.StringNode;
  * @param reservations reserved addresses by node name
  * @param nodes per-node settings; unlisted nodes are left unchanged
  * @param services services by name
- * @param tokens the currently valid join tokens
+ * @param tokens the currently valid join tokens without a tenant
  * @param joinRules the rules that admit workloads, in the order in which they are tried
  * @param operators credentials by name
  * @param policy {@link #NONE}, or an {@link AccessPolicy}
@@ -144,6 +144,10 @@ public record DeclarativeClusterConfig(
             grace = normalizeDuration(grace);
             if (name != null) {
                 name.requireUnreserved();
+                if (name.tenant() != null) {
+                    throw new IllegalArgumentException("a configuration file cannot have the join token of a tenant;"
+                            + " create it with 'fabric token create --tenant'");
+                }
             }
         }
 

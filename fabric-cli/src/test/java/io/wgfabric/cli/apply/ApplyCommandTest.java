@@ -315,4 +315,19 @@ class ApplyCommandTest extends ClusterTestBase {
                 Stream.of(".*bob-3f9c01ab may be the same person.*", ".*the credential that you are using.*"),
                 result.err().lines());
     }
+
+    @Test
+    void tokenOfATenantIsNeitherExportedNorRevoked() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        apply(manager, 0, "policy: {rules: []}");
+        run(manager, 0, "tenant", "create", "acme");
+        createToken(manager, "--tenant", "acme", "--tag", "camera");
+
+        // Applied later, an entry without the tenant would admit the customer's machines as the cluster's own.
+        String exported = run(manager, 0, "export");
+
+        assertFalse(exported.contains("camera"), exported);
+        assertEquals(NO_CHANGES, apply(manager, 0, "tokens: []"));
+        assertTrue(apply(manager, 2, "tokens: [{role: peer, name: box.acme}]").contains("token of a tenant"));
+    }
 }
