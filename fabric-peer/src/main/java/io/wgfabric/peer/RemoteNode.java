@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * @param nameApproved whether a manager has confirmed that an operator or a token assigned or approved the name. If not,
  *     the node may have chosen the name itself, so grant nothing to it.
  * @param tags without the prefix {@code tag:}. Some can be missing (see {@link FabricPeer#caller(java.net.Socket)}), so
- *     grant nothing for the absence of a tag.
+ *     grant nothing for the absence of a tag. The tag {@code web} on the node of a tenant is {@code tenant:acme/tag:web},
+ *     so that it grants nothing that is meant for your own nodes.
  * @param user the name of the node's owner, without the prefix {@code user:}. Empty if it has none; like a tag, it can
  *     also be missing
  * @param groups the owner's groups, without the prefix {@code group:}. Like tags, some can be missing
@@ -26,7 +27,10 @@ import java.util.stream.Stream;
 public record RemoteNode(
         NodeId id, NodeName name, boolean nameApproved, Set<String> tags, Optional<String> user, Set<String> groups) {
     public RemoteNode {
-        tags = Collections.unmodifiableSet(new TreeSet<>(tags));
+        String scope = name.tenant() == null ? "" : "tenant:" + name.tenant() + "/tag:";
+        tags = Collections.unmodifiableSet(new TreeSet<>(tags.stream()
+                .map(tag -> tag.startsWith(scope) ? tag : scope + tag)
+                .toList()));
         Objects.requireNonNull(user);
         groups = Collections.unmodifiableSet(new TreeSet<>(groups));
     }
@@ -41,15 +45,11 @@ public record RemoteNode(
         return Optional.ofNullable(name.tenant());
     }
 
-    /**
-     * Returns the tenant, tags, owner and groups as the cluster's policy writes them, such as {@code tag:web}. The same tag
-     * on the node of a tenant is {@code tenant:acme/tag:web}, so that it grants nothing that is meant for your own nodes.
-     */
+    /** Returns the tenant, tags, owner and groups as the cluster's policy writes them, such as {@code tag:web}. */
     public Set<String> selectors() {
         Set<String> selectors = new TreeSet<>();
         tenant().ifPresent(tenant -> selectors.add("tenant:" + tenant));
-        String scope = tenant().map(tenant -> "tenant:" + tenant + "/").orElse("");
-        tags.forEach(tag -> selectors.add(scope + "tag:" + tag));
+        tags.forEach(tag -> selectors.add(tenant().isPresent() ? tag : "tag:" + tag));
         user.ifPresent(owner -> selectors.add("user:" + owner));
         groups.forEach(group -> selectors.add("group:" + group));
         return Collections.unmodifiableSet(selectors);

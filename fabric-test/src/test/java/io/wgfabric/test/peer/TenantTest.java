@@ -61,9 +61,9 @@ final class TenantTest extends ClusterTestBase {
         assertThrows(UnknownHostException.class, () -> globex.connect("camera", 22));
         assertDenied(acme, globex, 22);
         assertDenied(globex, acme, 5432);
-        assertEquals(
-                Set.of("tenant:globex", "tenant:globex/tag:db"),
-                connect(globex, "db", db, 5432).selectors());
+        RemoteNode customer = connect(globex, "db", db, 5432);
+        assertEquals(Set.of("tenant:globex/tag:db"), customer.tags());
+        assertEquals(Set.of("tenant:globex", "tenant:globex/tag:db"), customer.selectors());
         assertDenied(globex, db, 22);
         assertDenied(db, globex, 22);
 
