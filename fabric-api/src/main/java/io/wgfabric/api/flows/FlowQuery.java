@@ -4,6 +4,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.PolicySelector;
 import java.time.Instant;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * FlowQuery.ALL.withTo("tag:db").withSince(Instant.now().minus(Duration.ofDays(1)))
  * }</pre>
  *
- * @param from selects the source as it was at the time of the connection; a bare word is a node's name or ID
+ * @param from selects the source as it was at the time of the connection; a bare word is a node's name or ID. Unlike
+ *     in a policy, an address or subnet also selects the nodes of tenants
  * @param to selects the destination in the same way
  * @param port the destination ports: a {@link PortRange}, or one without a protocol for both TCP and UDP
  * @param since selects the windows that ended at or after this time
@@ -33,6 +35,8 @@ public record FlowQuery(
         @Nullable String reporter,
         int limit) {
     public static final int MAX_LIMIT = 1_000;
+
+    private static final Pattern NODE_OF_TENANT = Pattern.compile("[0-9]*+[a-z-][a-z0-9-]*\\.[a-z0-9-]+");
 
     /** Selects up to 100 recent records. */
     public static final FlowQuery ALL = new FlowQuery(null, null, null, null, null, null, null, 100);
@@ -55,6 +59,15 @@ public record FlowQuery(
                 : selector;
     }
 
+    /**
+     * Parses a policy selector, or a node's name or ID.
+     *
+     * @throws IllegalArgumentException if the text is none of these
+     */
+    public static PolicySelector parseSelector(String text) {
+        return PolicySelector.parse(NODE_OF_TENANT.matcher(text).matches() ? "node:" + text : text);
+    }
+
     private static List<PortRange> parsePorts(@Nullable String text) {
         Stream<String> ranges = text == null
                 ? Stream.of("tcp", "udp", "icmp")
@@ -69,12 +82,12 @@ public record FlowQuery(
 
     /** Returns a copy for the sources that a node name or {@link PolicySelector} matches. */
     public FlowQuery withFrom(String selector) {
-        return new FlowQuery(PolicySelector.parse(selector), to, port, since, until, allowed, reporter, limit);
+        return new FlowQuery(parseSelector(selector), to, port, since, until, allowed, reporter, limit);
     }
 
     /** Returns a copy for the destinations that a node name or {@link PolicySelector} matches. */
     public FlowQuery withTo(String selector) {
-        return new FlowQuery(from, PolicySelector.parse(selector), port, since, until, allowed, reporter, limit);
+        return new FlowQuery(from, parseSelector(selector), port, since, until, allowed, reporter, limit);
     }
 
     /** Returns a copy for destination ports, such as {@code tcp/5432} or {@code 53}. */

@@ -82,8 +82,8 @@ public final class FlowsCommand extends AbstractApiCommand {
     @Override
     protected void run() throws IOException {
         var query = new FlowQuery(
-                from == null ? null : PolicySelector.parse(unqualify(from, "node:")),
-                to == null ? null : PolicySelector.parse(unqualify(to, "node:")),
+                from == null ? null : FlowQuery.parseSelector(unqualify(from, "node:")),
+                to == null ? null : FlowQuery.parseSelector(unqualify(to, "node:")),
                 port,
                 since,
                 until,
@@ -115,11 +115,15 @@ public final class FlowsCommand extends AbstractApiCommand {
         String domain = client.api().dns().get().domain();
         String suffix = "." + domain;
         String host = name.group(1) + "." + name.group(2);
-        if (!host.endsWith(suffix)) {
+        if (host.endsWith(suffix)) {
+            return prefix + host.substring(0, host.length() - suffix.length());
+        }
+        // The name of a tenant's node has two labels.
+        if (name.group(2).contains(".")) {
             throw new IllegalArgumentException(
                     "a DNS name must have the form NODE." + domain + "; for any other host, use its address");
         }
-        return prefix + host.substring(0, host.length() - suffix.length());
+        return prefix + host;
     }
 
     /** Keeps a misspelled name from passing for proof that there was no connection. */

@@ -109,6 +109,38 @@ class FlowsCommandTest extends ClusterTestBase {
     }
 
     @Test
+    void findsTheFlowsOfATenant() throws IOException {
+        run("mesh set --flow-logs on");
+        run("policy set " + write("rules: []"));
+        run("tenant create acme");
+        run("tenant set-policy acme --no-wait -f " + write("rules: [{name: own, from: ['*'], to: ['*']}]"));
+        String token = run("token create --role peer --tenant acme --uses 2 -o json")
+                .json()
+                .path("token")
+                .asString();
+        for (String name : List.of("web", "db")) {
+            TestCluster.joinAsPeer(new LocalNodeStore(root.resolve(name + ".acme")), name, token);
+        }
+        flows.report("web", "db", 22, false);
+        flows.report("web.acme", "db.acme", 5432, true);
+        String address =
+                run("node show db.acme -o json").json().at("/addresses/0").asString();
+
+        for (String filter : List.of(
+                "--from web.acme",
+                "--from web.acme.fabric.internal",
+                "--from tenant:acme",
+                "--to " + address,
+                "--reporter web.acme")) {
+            assertFlows("flows " + filter, "web.acme db.acme tcp/5432");
+        }
+        assertFlows("flows --from web", "web db tcp/22");
+        assertPrints("flows", "tcp/5432 allowed own 3\n");
+        assertPrints("policy set --dry-run " + write(POLICY), "would deny none of the recorded flows");
+        assertEquals(FlowQuery.ALL.withTo("node:db.acme"), FlowQuery.ALL.withTo("db.acme"));
+    }
+
+    @Test
     void dryRunsListTheFlowsThatWouldBeDenied() throws IOException {
         String dryRun = "policy set --dry-run " + write(POLICY);
         assertPrints(dryRun, "There are no recorded flows", "Flow logs are off");

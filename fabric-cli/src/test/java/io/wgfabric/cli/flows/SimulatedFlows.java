@@ -36,10 +36,10 @@ public final class SimulatedFlows {
     }
 
     private FlowReport.Host host(String text) {
-        if (text.contains(".")) {
+        if (Character.isDigit(text.charAt(0))) {
             return new FlowReport.Host(Address.parse(text), null, null);
         }
-        Node node = manager.fabric().view().node(new NodeName(text)).orElseThrow();
+        Node node = manager.fabric().view().node(NodeName.parse(text)).orElseThrow();
         return new FlowReport.Host(node.addresses().get(0), node.id(), node.name());
     }
 

@@ -13,7 +13,6 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import io.wgfabric.api.flows.FlowQuery;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -82,8 +81,8 @@ public final class FlowResource {
 
     private void query(RestExchange exchange) {
         FlowQuery query = validated(() -> new FlowQuery(
-                parameter(exchange, "from", PolicySelector::parse),
-                parameter(exchange, "to", PolicySelector::parse),
+                parameter(exchange, "from", FlowQuery::parseSelector),
+                parameter(exchange, "to", FlowQuery::parseSelector),
                 exchange.queryParam("port"),
                 parameter(exchange, "since", Instant::parse),
                 parameter(exchange, "until", Instant::parse),

@@ -152,7 +152,11 @@ final class FlowSearch {
             boolean hasId = selector.kind() == PolicySelector.Kind.NODE
                     && party.node() != null
                     && party.node().text().equals(selector.value());
-            matches = hasId || TrafficSourceOrDestination.of(party).matches(selector);
+            // In a policy, an address never matches the node of a tenant, but a search must find it.
+            boolean hasAddress = selector.kind() == PolicySelector.Kind.NETWORK
+                    && selector.prefix().contains(party.address());
+            matches =
+                    hasId || hasAddress || TrafficSourceOrDestination.of(party).matches(selector);
             cache.put(json, matches);
         }
         return matches;

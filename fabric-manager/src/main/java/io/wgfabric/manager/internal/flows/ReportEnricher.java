@@ -75,7 +75,6 @@ final class ReportEnricher {
 
     /** Returns the batch, which has no position yet. Entries that the node may not report are counted as dropped. */
     FlowBatch toBatch() {
-
         Node then = likely.node(reporter.id()).orElse(reporter);
         List<Row> rows = new ArrayList<>();
         long dropped = report.dropped();
