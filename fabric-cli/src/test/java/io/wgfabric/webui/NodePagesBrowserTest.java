@@ -17,6 +17,7 @@ import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -211,5 +212,27 @@ class NodePagesBrowserTest extends BrowserTestBase {
         assertThat(pools).containsText(new String[] {"10.9.0.0", "10.10.0.0", "fd00:a::", "fd00:10::"});
         button(page, "Size").click();
         assertThat(pools).containsText(new String[] {"fd00:a::", "10.9.0.0", "fd00:10::"});
+    }
+
+    @Test
+    void nodeJoinsATenantAndKeepsItWhenRenamed() throws Exception {
+        fabric.setPolicy("{'rules':[]}");
+        fabric.submit(new CreateTenant("acme"));
+        navigate(page, "Tokens");
+        page.getByLabel("Tenant (optional)").fill("acme");
+        button(page, "Create token").click();
+        String command = page.locator(".joinline").innerText();
+        assertThat(row(page, "peer of tenant acme")).isVisible();
+        fabric.nodes.join("box", command.substring(command.lastIndexOf(' ') + 1));
+        page.evaluate("() => location.assign('#nodes/box.acme')");
+
+        button(page, "Edit").click();
+        assertThat(page.locator("#node-name")).hasValue("box");
+        page.locator("#node-name").fill("camera");
+        confirm("Save");
+
+        assertTexts("h1", "camera.acme");
+        page.locator("main a[href*='tenant=acme']").click();
+        assertTexts("main tbody th a", "camera.acme");
     }
 }

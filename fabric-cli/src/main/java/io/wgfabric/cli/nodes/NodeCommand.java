@@ -106,6 +106,9 @@ public final class NodeCommand {
         @Option(names = "--owner", paramLabel = "USER", description = "Only nodes of the user with this name or ID.")
         private @Nullable String owner;
 
+        @Option(names = "--tenant", paramLabel = "NAME", description = "Only nodes of this tenant.")
+        private @Nullable String tenant;
+
         @Option(names = "--tag", paramLabel = "TAG", description = "Only nodes that have this tag. Repeatable.")
         private List<String> tags = List.of();
 
@@ -140,6 +143,7 @@ public final class NodeCommand {
             return (owner == null
                             || (actual != null
                                     && List.of(actual.name(), actual.id()).contains(owner)))
+                    && (tenant == null || tenant.equals(node.enrollment().tenant()))
                     && node.enrollment().tags().containsAll(tags)
                     && (statuses.isEmpty()
                             || statuses.stream()

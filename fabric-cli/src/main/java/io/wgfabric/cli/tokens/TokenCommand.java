@@ -377,7 +377,7 @@ public final class TokenCommand {
     }
 
     private static final List<String> WIDE_COLUMNS =
-            List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL", "NAME");
+            List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL", "NAME", "TENANT");
 
     private static String table(List<TokenInfo> tokens, Map<TokenId, String> owners, boolean wide) {
         Instant now = Instant.now();
@@ -418,7 +418,8 @@ public final class TokenCommand {
                         TableCellFormatter.text(token.address()),
                         token.ephemeral() ? "yes" : "no",
                         token.needsApproval() ? "required" : "no",
-                        TableCellFormatter.text(token.name())));
+                        TableCellFormatter.text(token.name()),
+                        TableCellFormatter.text(token.tenant())));
             }
             table.row(row);
         }

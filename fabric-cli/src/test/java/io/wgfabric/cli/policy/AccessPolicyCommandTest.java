@@ -280,6 +280,13 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         assertTrue(run(0, "policy", "explain", "a.acme", "b.acme", "tcp/443").startsWith("allowed: rule 1 of tenant"));
         assertTrue(run(0, "policy", "explain", "b.acme", "a.acme", "tcp/443").startsWith("denied"));
         assertTrue(run(0, "tenant", "list").contains("acme"));
+        assertTrue(run(0, "token", "list", "-o", "wide").contains("acme"));
+        assertEquals(
+                List.of("a.acme", "b.acme"),
+                run(0, "node", "list", "-q", "--tenant", "acme")
+                        .lines()
+                        .sorted()
+                        .toList());
         assertTrue(run(1, "policy", "revert", "0").contains("needs an access policy"));
         assertTrue(run(1, "apply", "--yes", writePolicy("policy: none")).contains("needs an access policy"));
         run(0, "node", "approve", "a.acme");

@@ -20,6 +20,7 @@ const hostPort = (address, port) => (address.includes(":") ? `[${address}]:${por
 const details = (node) => properties("Details", [
   ["ID", copyable(node.id)],
   ["Role", describeRole(node)],
+  ["Tenant", node.tenant && link(node.tenant, "nodes", { tenant: node.tenant })],
   ["Owner", ownerLink(node)],
   ["Groups", node.owner?.groups.length > 0 && tagList(node.owner.groups)],
   ["Sign-in expires", node.owner?.expires && relativeTime(node.owner.expires)],

@@ -17,6 +17,7 @@ const MAX_NAMED_NODES = 20;
 const FILTERS = {
   status: ["Status", (node) => node.status],
   owner: ["Owner", (node) => node.owner?.name ?? "(none)"],
+  tenant: ["Tenant", (node) => node.tenant ?? "(none)"],
   tag: ["Tag", (node) => node.tags],
   os: ["Operating system", (node) => node.os ?? "(unknown)"],
 };
@@ -79,14 +80,16 @@ const remove = async (nodes) => changeNodes(nodes, {
 }, (node) => mutate("DELETE", nodePath(node)));
 
 async function edit([node]) {
+  // The tenant is a part of the name that cannot change.
+  const [label] = node.name.split(".");
   const values = await confirmDialog(`Edit ${node.name}`, "The name is used in DNS. The access policy selects nodes by name and tags.", "Save", [
-    field("Name", input("node-name", { value: node.name, required: true, maxlength: "63" })),
+    field("Name", input("node-name", { value: label, required: true, maxlength: "63" })),
     field("Tags (comma-separated)", input("node-tags", { value: node.tags.join(", ") })),
     ...(node.device ? [field("Days until expiry (0: never; default: unchanged)", input("node-days", { type: "number", min: "0" }))] : []),
     ...(node.selfNamed ? [checkbox("node-approve", "Approve what this node calls itself, for use in policies, reservations and DNS records")] : [])]);
   return values && runAction(async () => {
     const [name, tags] = [values["node-name"].trim(), splitList(values["node-tags"])];
-    if (name !== node.name) await mutate("PUT", nodePath(node, "/name"), { name });
+    if (name !== label) await mutate("PUT", nodePath(node, "/name"), { name });
     else if (values["node-approve"] === "on") await mutate("POST", nodePath(node, "/approve"));
     if (tags.join() !== node.tags.join()) await mutate("PUT", nodePath(node, "/tags"), { tags }, node.etag);
     const days = Number(values["node-days"]);

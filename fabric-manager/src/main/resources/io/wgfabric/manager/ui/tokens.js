@@ -44,6 +44,7 @@ function createTokenForm(context) {
     field("Maximum uses (0 = unlimited)", input("uses", { type: "number", min: "0", max: "1000000", value: "1", required: true })),
     field("Node name (optional)", input("name", { maxlength: "63" })),
     field("Tags (comma-separated)", input("tags")),
+    field("Tenant (optional)", input("tenant", { maxlength: "56" })),
     field("Description (optional)", input("description", { maxlength: "256" })),
     checkbox("ephemeral", "Ephemeral nodes"),
     checkbox("approval", "Require approval")];
@@ -51,6 +52,7 @@ function createTokenForm(context) {
     const created = await runAction(() => mutate("POST", "/v1/tokens", {
       role: values.role,
       name: values.name.trim() || undefined,
+      tenant: values.tenant.trim() || undefined,
       description: values.description.trim() || undefined,
       ttlSeconds: Number(values.ttl),
       uses: Number(values.uses),
@@ -102,7 +104,7 @@ export function mount(container, context) {
         ["ID", "State", "Role", "Created by", "Used", "Last used", "Expires", "Tags", "Nodes", "Actions"],
         tokens.map((token) => [
           () => twoLines(copyable(token.id), token.provenance.description), status(token.state),
-          () => twoLines(roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
+          () => twoLines(roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.tenant ? ` of tenant ${token.tenant}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
             token.owner && userLink("View owner", token.owner)),
           () => creator(token.provenance),
           `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`, () => timeOrNever(token.provenance.lastUsed),
