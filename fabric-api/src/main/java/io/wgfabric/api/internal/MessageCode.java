@@ -130,7 +130,6 @@ public enum MessageCode {
             "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s; use"
                     + " tags for large groups"),
     POLICY_TEST_EMPTY("test %s checks nothing; list ports under 'allow' or 'deny', and do not use an empty group"),
-
     POLICY_ABSENT("no policy: all traffic is allowed"),
     POLICY_CHANGED(
             "the policy has changed since you read it, and is now at version %s; review that version and try again"),

@@ -117,7 +117,6 @@ public final class CommandRegistry {
             tags.add(grant.tag());
         } else if (command instanceof AddDevice add) {
             tags.addAll(add.device().tags());
-
         } else if (command instanceof SetService service) {
             tags.add(service.tag());
         }

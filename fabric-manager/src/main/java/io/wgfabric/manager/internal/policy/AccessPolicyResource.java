@@ -323,7 +323,6 @@ public final class AccessPolicyResource {
     }
 
     private void remove(RestExchange exchange) {
-
         respondWithImpact(
                 exchange,
                 ALLOW_ALL,

@@ -15,12 +15,16 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.cluster.Backup;
 import io.wgfabric.core.internal.cluster.BackupException;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.core.internal.state.FabricState;
+import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
+import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
 import io.wgfabric.manager.internal.managers.QuorumRecovery;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
@@ -92,6 +96,9 @@ class BackupRestorerTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         TestPeer peer = cluster.joinPeer("peer", first);
+        TestCluster.submit(first, new SetPolicy(AccessPolicy.EMPTY.allowAllPorts("*", "*")));
+        TestCluster.submit(first, new CreateTenant("acme"));
+        TestCluster.submit(first, new SetTenantPolicy("acme", AccessPolicy.EMPTY.allow("*", "*", "tcp/443")));
         backup("m2");
         FabricStateView backupView =
                 second.fabric().freshView().toCompletableFuture().join();
@@ -117,6 +124,9 @@ class BackupRestorerTest extends ClusterTestBase {
         assertEquals(backupView.digest(), OfflineStateLoader.viewOf(state).digest());
         assertEquals(backupView.revision().number() + 2, epochStart.number());
         assertRestoredFrom(state, view(restored));
+        assertEquals(
+                backupView.tenant("acme").orElseThrow(),
+                view(restored).tenant("acme").orElseThrow());
         assertTrue(
                 epochStart.isBefore(lastOldNetmap.revision()),
                 "the new epoch should start below the last revision of the old epoch");
