@@ -53,6 +53,7 @@ open module io.wgfabric.api {
             io.wgfabric.core,
             io.wgfabric.jgroups,
             io.wgfabric.manager,
+            io.wgfabric.peer,
             io.wgfabric.protocol,
             io.wgfabric.test;
 }

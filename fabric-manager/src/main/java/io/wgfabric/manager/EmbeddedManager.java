@@ -165,6 +165,17 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /**
+     * Returns a manager that never starts, as a stand-in while an image of the application is built. It writes no file
+     * and opens no port. Each call of its API fails with {@link ProblemType#UNAVAILABLE}.
+     */
+    public static EmbeddedManager detached() {
+        Builder builder = builder(Path.of("detached")).self("127.0.0.1");
+        var manager = new EmbeddedManager(builder, builder.findSelf());
+        manager.updateStatus(Phase.STARTING, "detached");
+        return manager;
+    }
+
+    /**
      * Returns the cluster's API for an application, which has the admin role. While this manager is starting, a call
      * fails with {@link ProblemType#UNAVAILABLE}. Once it has stopped, a call throws {@link IllegalStateException}.
      *

@@ -108,6 +108,18 @@ public final class FabricPeer implements Closeable {
         return new Builder(null);
     }
 
+    /**
+     * Returns a peer that belongs to no cluster, as a stand-in for builds and tests. It needs no token, creates no keys
+     * and contacts no manager. It can open ports, proxies and forwards, but nothing reaches them from the overlay, and
+     * every connection to the overlay fails. It is named {@code detached}, and has no addresses.
+     *
+     * @throws IOException if the helper cannot run
+     */
+    public static FabricPeer detached() throws IOException {
+        var store = new LocalNodeStore(new IdentityStore(new InMemoryDataDirectory()));
+        return new FabricPeer(UserspaceNode.open(store, null, null));
+    }
+
     /** Returns the running peer with the given name or ID, or the only one if that is null. */
     static FabricPeer find(@Nullable String name) throws SocketException {
         List<FabricPeer> peers = RUNNING.stream()
@@ -129,23 +141,27 @@ public final class FabricPeer implements Closeable {
     }
 
     public NodeId id() {
-        return node.agent().identity().node();
+        return node.isStarted() ? node.agent().identity().node() : NodeId.of(0);
     }
 
     /** Returns the name by which other nodes reach this one. It can differ from the requested name. */
     public NodeName name() {
-        return node.self().orElseThrow().name();
+        return node.isStarted() ? node.self().orElseThrow().name() : new NodeName("detached");
     }
 
     /** Returns this node's overlay addresses. */
     public List<InetAddress> addresses() {
-        return node.self().orElseThrow().addresses().stream()
+        return node.self().stream()
+                .flatMap(self -> self.addresses().stream())
                 .map(Address::toInetAddress)
                 .toList();
     }
 
     /** Returns why this peer cannot pass traffic, for a health check. Empty if it can, even while no manager is reachable. */
     public Optional<String> trafficProblem() {
+        if (!node.isStarted()) {
+            return Optional.of("the peer is detached");
+        }
         return node.netstack().closeReason().or(node.agent()::trafficProblem);
     }
 
@@ -156,7 +172,7 @@ public final class FabricPeer implements Closeable {
 
     /** Returns the revision of the latest configuration that is in effect, including its access policy. */
     public Revision appliedRevision() {
-        return node.agent().convergedRevision();
+        return node.isStarted() ? node.agent().convergedRevision() : Revision.ZERO;
     }
 
     /** Returns whether this peer was closed or removed from the cluster. Call {@link #close} after a removal too. */
@@ -279,6 +295,9 @@ public final class FabricPeer implements Closeable {
      */
     public void announce(String... services) throws IOException {
         node.netstack().requireOpen();
+        if (!node.isStarted()) {
+            throw new IOException("a detached peer cannot announce services");
+        }
         node.agent().services().announce(Stream.of(services).map(NodeName::new).toList());
     }
 
@@ -290,7 +309,7 @@ public final class FabricPeer implements Closeable {
      * @throws IOException if no manager confirms the change, which then takes effect as soon as it can
      */
     public void withdraw(String... services) throws IOException {
-        if (!isClosed()) {
+        if (node.isStarted() && !isClosed()) {
             node.agent()
                     .services()
                     .withdraw(Stream.of(services).map(NodeName::new).toList());

@@ -11,6 +11,7 @@ import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.PortReservations;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.peer.internal.netstack.Netstack;
 import io.wgfabric.peer.internal.netstack.NetstackConfig;
@@ -44,6 +45,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,6 +222,10 @@ public final class UserspaceNode implements Closeable {
         return Objects.requireNonNull(agent, "the node is not started");
     }
 
+    public boolean isStarted() {
+        return agent != null;
+    }
+
     public LocalApiServer localApi() {
         return localApi;
     }
@@ -237,8 +243,11 @@ public final class UserspaceNode implements Closeable {
         return sockets;
     }
 
-    /** Returns this node's netmap entry. Empty until it is approved. */
+    /** Returns this node's netmap entry. Empty until it is started and approved. */
     public Optional<Member> self() {
+        if (!isStarted()) {
+            return Optional.empty();
+        }
         return agent().netmap()
                 .flatMap(netmap -> netmap.member(agent().identity().node()));
     }
@@ -261,8 +270,15 @@ public final class UserspaceNode implements Closeable {
         return resolver.resolve(name, netmap, self().orElseThrow().addresses(), host.exitDns());
     }
 
-    /** Returns whether a name or an address literal belongs to the cluster. Without a netmap, any might. */
+    /**
+     * Returns whether a name or an address literal belongs to the cluster. Without a netmap, any might. A node that is not
+     * started has no cluster, and assumes the default domain.
+     */
     public boolean isOverlayHost(String name) {
+        if (!isStarted()) {
+            return name.matches(
+                    "(?i)(?!localhost\\.?$)[^.:]+\\.?|.+\\." + Pattern.quote(DnsSettings.DEFAULT.domain()) + "\\.?");
+        }
         Netmap netmap = host.names().orElse(null);
         if (netmap == null) {
             return true;
