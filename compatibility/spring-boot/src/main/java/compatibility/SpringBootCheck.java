@@ -21,6 +21,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 @RestController
 public class SpringBootCheck {
     private static final String NO_SERVER = "--spring.main.web-application-type=none";
+    private static final String NODE_AUTHENTICATION = "--fabric.peer.security.enabled=true";
     private static final String CALLER = "http://server:8080/caller";
 
     @GetMapping("/caller")
@@ -67,7 +68,8 @@ public class SpringBootCheck {
     private static ConfigurableApplicationContext peer(
             ConfigurableApplicationContext manager, String name, String option) {
         var issued = manager.getBean(Fabric.class).tokens().issue(token -> token.tags(name).ephemeral());
-        return run("--fabric.peer.name=" + name, "--fabric.peer.token=" + issued.token(), option);
+        return run(
+                "--fabric.peer.name=" + name, "--fabric.peer.token=" + issued.token(), NODE_AUTHENTICATION, option);
     }
 
     private static ConfigurableApplicationContext run(String... options) {

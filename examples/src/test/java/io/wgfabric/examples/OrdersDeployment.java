@@ -82,6 +82,11 @@ final class OrdersDeployment implements AutoCloseable {
 
     /** Starts the jar on a new host, and waits until the service lists it. */
     Replica startReplica() throws IOException {
+        return startReplica(command("java "));
+    }
+
+    /** Like {@link #startReplica()}, with another command that runs in the project's directory. */
+    Replica startReplica(String java) {
         Set<String> others = listedReplicas();
         NamespaceTestHost host = addHost("app" + hosts);
         Process process = host.spawn(
@@ -93,7 +98,7 @@ final class OrdersDeployment implements AutoCloseable {
                         "JDK_JAVA_OPTIONS",
                         String.join(" ", JavaCommandLineBuilder.FAST_STARTUP) + " -Djava.io.tmpdir=" + project),
                 host.logFile(),
-                as("nobody", "exec " + command("java ")));
+                as("nobody", "exec " + java));
         String name = Await.value("a new replica; see " + host.logFile(), () -> {
             assertTrue(process.isAlive(), "the replica has exited; see " + host.logFile());
             return listedReplicas().stream()

@@ -8,11 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +51,37 @@ final class PeerTutorialTest {
             assertEquals(Optional.of("nobody"), replica.process().info().user());
             assertEquals("", replica.host().sh("ss -Hltn"));
             assertOnlyOwnerReachesUnixSockets(deployment, replica.host());
+        }
+    }
+
+    /** The jar has been through AOT processing. The training run has no token, and no network except loopback. */
+    @Test
+    void imageBuildNeedsNoClusterAndThenServesOnlyOnTheOverlay(@TempDir Path project) throws IOException {
+        List<String> blocks = codeBlocks("docs/reference/spring-boot.md", "sh");
+        try (var deployment = new OrdersDeployment(project)) {
+            NodeDriver web = deployment.addPeer("web-1", "checkout");
+            deployment.prepare();
+
+            var build = ExternalCommandRunner.run(
+                    Duration.ofMinutes(5),
+                    Map.of("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + project),
+                    ExternalCommandRunner.args(
+                            List.of("unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-"),
+                            deployment.as("nobody", blocks.get(0))));
+            assertTrue(build.ok(), build.out() + build.err());
+
+            // With -Xshare:on, Java refuses to start unless it can use the class cache.
+            OrdersDeployment.Replica replica =
+                    deployment.startReplica(blocks.get(1).replace("java ", "java -Xshare:on "));
+            Await.until(
+                    "web-1 to resolve the service",
+                    () -> web.run("getent", "hosts", OrdersDeployment.SERVICE).ok());
+
+            assertTrue(Files.readString(replica.host().logFile()).contains("Starting AOT-processed"));
+            assertEquals(
+                    onlyBlock(PAGE, "json").strip().replaceFirst("orders-\\w+", replica.name()),
+                    web.host().sh(OrdersDeployment.command("curl ")));
+            assertEquals("", replica.host().sh("ss -Hltn"));
         }
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.spring;
 
-import io.wgfabric.peer.RemoteNode;
 import io.wgfabric.peer.tomcat.OverlayConnector;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -10,19 +9,15 @@ import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.springframework.context.ApplicationContext;
 import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configurers.AbstractHttpConfigurer;
 import org.springframework.security.config.annotation.web.configurers.CsrfConfigurer;
 import org.springframework.security.core.Authentication;
-import org.springframework.security.core.Transient;
-import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.web.access.ExceptionTranslationFilter;
-import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
 import org.springframework.util.ClassUtils;
 
 /** Authenticates a request as its calling node. Spring Security applies this to every {@code HttpSecurity}. */
@@ -49,9 +44,8 @@ final class CallerSecurityConfigurer extends AbstractHttpConfigurer<CallerSecuri
         }
     }
 
-    /** A browser has its node's identity too, so it still needs a CSRF token. It sends Origin with any unsafe method. */
     private static boolean isFromProgramOnNode(HttpServletRequest request) {
-        return Stream.of("Origin", "Referer", "Cookie").allMatch(header -> request.getHeader(header) == null)
+        return !CallerAuthentication.mayBeBrowser(request::getHeader)
                 && OverlayConnector.caller(request).isPresent();
     }
 
@@ -66,22 +60,6 @@ final class CallerSecurityConfigurer extends AbstractHttpConfigurer<CallerSecuri
                                 node -> contexts.setContext(new SecurityContextImpl(new CallerAuthentication(node))));
             }
             chain.doFilter(request, response);
-        }
-    }
-
-    /** Never stored in a session, because another connection could present its cookie. */
-    @Transient
-    private static final class CallerAuthentication extends PreAuthenticatedAuthenticationToken {
-        private static final long serialVersionUID = 1;
-
-        CallerAuthentication(RemoteNode node) {
-            super(node, "", AuthorityUtils.createAuthorityList(node.selectors()));
-        }
-
-        /** Returns the ID, because a node may have chosen its name. */
-        @Override
-        public String getName() {
-            return ((RemoteNode) getPrincipal()).id().text();
         }
     }
 }

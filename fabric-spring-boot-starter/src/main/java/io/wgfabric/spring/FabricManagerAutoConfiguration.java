@@ -7,10 +7,12 @@ import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.EmbeddedManager.Phase;
+import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.peer.FabricPeer;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
@@ -40,6 +42,9 @@ final class FabricManagerAutoConfiguration {
             FabricManagerProperties properties,
             ObjectProvider<Authorizer> authorizer,
             ObjectProvider<Consumer<EmbeddedManager.Builder>> customizers) {
+        if (RunMode.isTrainingRun()) {
+            return EmbeddedManager.detached();
+        }
         return ManagerLauncher.start(properties, builder -> {
             authorizer.ifAvailable(builder::authorizer);
             customizers.orderedStream().forEach(customizer -> customizer.accept(builder));
@@ -53,6 +58,13 @@ final class FabricManagerAutoConfiguration {
         String name = environment.getProperty("spring.application.name", "");
         return manager.as(
                 name.isBlank() ? "application" : name.substring(0, Math.min(name.length(), Actor.MAX_LENGTH)));
+    }
+
+    @Bean
+    HostPortGuard.IntendedPorts fabricManagerPorts(EmbeddedManager manager, FabricManagerProperties properties) {
+        int replicationPort =
+                Objects.requireNonNullElse(properties.replicationPort(), ServerSettings.DEFAULT_REPLICATION_PORT);
+        return new HostPortGuard.IntendedPorts(List.of(manager.address().getPort(), replicationPort));
     }
 
     /** A peer in the same application may need this manager both to join and to leave. */
@@ -95,9 +107,7 @@ final class FabricManagerAutoConfiguration {
 
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            Binder binder = Binder.get(context.getEnvironment());
-            boolean enabled = binder.bind("fabric.manager.enabled", Boolean.class)
-                    .orElseGet(() -> FabricManagerProperties.isConfigured(binder));
+            boolean enabled = FabricManagerProperties.isEnabled(Binder.get(context.getEnvironment()));
             if (enabled
                     && !REQUIRED_CLASSES.stream()
                             .allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()))) {

@@ -52,6 +52,10 @@ record FabricManagerProperties(
         @Nullable File otlpHeadersFile,
         @Nullable File otlpCa,
         @DefaultValue("30s") Duration startupWait) {
+    static boolean isEnabled(Binder binder) {
+        return binder.bind("fabric.manager.enabled", Boolean.class).orElseGet(() -> isConfigured(binder));
+    }
+
     /** Ignores other names, because the CLI has FABRIC_MANAGER, and Kubernetes can set FABRIC_MANAGER_PORT. */
     static boolean isConfigured(Binder binder) {
         return Stream.of("data-directory", "members", "secret")

@@ -31,7 +31,11 @@ import org.springframework.util.StringUtils;
 @Import({
     OverlayServerCustomizer.class,
     OverlayHttpClientConfiguration.class,
-    JdbcUrlAdvisor.class,
+    ReactiveCallerConfiguration.class,
+    DetachedPeerPostProcessor.class,
+    PostgresUrlRouter.class,
+    ClientPropertyGuard.class,
+    HostPortGuard.class,
     ServiceAnnouncer.class,
     PeerMonitoringConfiguration.class
 })
@@ -60,7 +64,7 @@ public final class FabricPeerAutoConfiguration {
                             + " For a token that every replica and restart can use, run 'fabric token create --role peer --tag TAG"
                             + (directory == null ? " --ephemeral" : "")
                             + " --uses unlimited', with the tag that your services and access policy expect."
-                            + " To run without the overlay, set fabric.peer.enabled=false.",
+                            + " To develop without a cluster, set fabric.peer.detached=true.",
                     e);
         }
     }
@@ -80,11 +84,10 @@ public final class FabricPeerAutoConfiguration {
 
     /** Starts the peer before the application's beans. Spring destroys beans in reverse order, so it also stops last. */
     @Bean
-    BeanFactoryInitializer<ListableBeanFactory> fabricPeerInitializer() {
-        return beans -> beans.getBean(FabricPeer.class);
+    BeanFactoryInitializer<ListableBeanFactory> fabricPeerInitializer(ClientPropertyGuard guard) {
+        return beans -> guard.checkRemainingProperties(beans.getBean(FabricPeer.class));
     }
 
-    /** Also matches without any property, because a missing environment variable must not open a host port. */
     static final class OnPeerEnabled implements ConfigurationCondition {
         @Override
         public ConfigurationPhase getConfigurationPhase() {
@@ -93,15 +96,18 @@ public final class FabricPeerAutoConfiguration {
 
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            Binder binder = Binder.get(context.getEnvironment());
+            return isEnabled(Binder.get(context.getEnvironment()), Objects.requireNonNull(context.getBeanFactory()));
+        }
+
+        /** Also true without any property, because a missing environment variable must not open a host port. */
+        static boolean isEnabled(Binder binder, ListableBeanFactory beans) {
             return binder.bind("fabric.peer.enabled", Boolean.class)
                     .orElseGet(() -> hasProperties(binder, "fabric.peer")
-                            || hasPeerBean(context)
+                            || hasPeerBean(beans)
                             || !FabricManagerProperties.isConfigured(binder));
         }
 
-        private static boolean hasPeerBean(ConditionContext context) {
-            ListableBeanFactory beans = Objects.requireNonNull(context.getBeanFactory());
+        private static boolean hasPeerBean(ListableBeanFactory beans) {
             return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, FabricPeer.class, true, false).length > 0;
         }
 

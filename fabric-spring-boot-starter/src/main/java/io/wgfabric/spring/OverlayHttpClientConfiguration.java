@@ -15,7 +15,6 @@ import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.boot.http.client.JdkClientHttpRequestFactoryBuilder;
@@ -24,6 +23,7 @@ import org.springframework.boot.http.client.reactive.JdkClientHttpConnectorBuild
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.http.client.ClientHttpRequestFactory;
 
@@ -33,7 +33,6 @@ import org.springframework.http.client.ClientHttpRequestFactory;
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ClientHttpRequestFactoryBuilder.class, ClientHttpRequestFactory.class})
-@ConditionalOnBooleanProperty(name = "fabric.peer.clients.http", matchIfMissing = true)
 final class OverlayHttpClientConfiguration {
     /** The first two are for Spring Boot 4, and the others for 3.5. */
     private static final Map<String, Object> DEFAULTS = Map.of(
@@ -44,13 +43,25 @@ final class OverlayHttpClientConfiguration {
 
     private OverlayHttpClientConfiguration() {}
 
-    @Bean
-    static BeanFactoryPostProcessor fabricHttpClientDefaults(ConfigurableEnvironment environment) {
-        return beans -> environment.getPropertySources().addLast(new MapPropertySource("fabricDefaults", DEFAULTS));
+    /** Not a condition, which AOT processing would freeze. */
+    private static boolean isEnabled(Environment environment) {
+        return environment.getProperty("fabric.peer.clients.http", Boolean.class, true);
     }
 
     @Bean
-    static BeanPostProcessor fabricHttpClientPostProcessor(BeanFactory beans) {
+    static BeanFactoryPostProcessor fabricHttpClientDefaults(ConfigurableEnvironment environment) {
+        return beans -> {
+            if (isEnabled(environment)) {
+                environment.getPropertySources().addLast(new MapPropertySource("fabricDefaults", DEFAULTS));
+            }
+        };
+    }
+
+    @Bean
+    static BeanPostProcessor fabricHttpClientPostProcessor(BeanFactory beans, Environment environment) {
+        if (!isEnabled(environment)) {
+            return new BeanPostProcessor() {};
+        }
         Consumer<HttpClient.Builder> routing = client -> client.proxy(new RoutingProxySelector(
                 () -> beans.getBean(FabricPeer.class),
                 beans.getBean(FabricPeerProperties.class).clients(),
@@ -90,7 +101,7 @@ final class OverlayHttpClientConfiguration {
 
         @Override
         public List<Proxy> select(URI uri) {
-            ProxySelector selector = clients.usesOverlay(peer, uri.getHost())
+            ProxySelector selector = clients.usesOverlay(host -> peer.get().isOverlayHost(host), uri.getHost())
                     ? peer.get().proxySelector()
                     : own.orElseGet(ProxySelector::getDefault);
             return selector == null ? List.of(Proxy.NO_PROXY) : selector.select(uri);

@@ -21,7 +21,8 @@ import org.springframework.util.function.ThrowingSupplier;
 record TestFabricContextCustomizer(AutoConfigureTestFabric settings) implements ContextCustomizer {
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-        TestPropertyValues.of("fabric.peer.enabled=true").applyTo(context);
+        TestPropertyValues.of("fabric.peer.enabled=true", "fabric.peer.detached=false")
+                .applyTo(context);
         var beans = (GenericApplicationContext) context;
         beans.registerBean("testFabric", TestFabric.class, ThrowingSupplier.of(TestFabric::start));
         beans.registerBean(

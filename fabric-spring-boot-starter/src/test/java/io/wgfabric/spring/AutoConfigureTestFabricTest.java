@@ -3,7 +3,6 @@ package io.wgfabric.spring;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,22 +34,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
-import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.context.properties.bind.BindHandler;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.boot.http.client.JdkClientHttpRequestFactoryBuilder;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -74,6 +65,7 @@ import org.springframework.web.reactive.function.client.WebClient;
             "management.endpoint.health.show-details=always",
             "fabric.peer.services=orders",
             "fabric.peer.clients.overlay-hosts=127.0.0.1",
+            "fabric.peer.security.enabled=true",
             "fabric.peer.token=unused"
         })
 @AutoConfigureTestFabric(name = "orders-1", tags = "orders")
@@ -243,7 +235,7 @@ class AutoConfigureTestFabricTest {
     @Test
     void classifiesHosts() {
         var clients = new FabricPeerProperties.Clients(
-                true, List.of("*.corp.example", "192.168.7.*", "fd00:7:*"), List.of("legacy"));
+                true, List.of("*.corp.example", "192.168.7.*", "fd00:7:*"), List.of("legacy"), List.of());
         var overlay = List.of(
                 "missing",
                 "db-1.",
@@ -254,56 +246,7 @@ class AutoConfigureTestFabricTest {
                 web.addresses().get(0).getHostAddress(),
                 "[" + web.addresses().get(1).getHostAddress() + "]");
         var direct = List.of("legacy", "localhost", "example.com", "notfabric.internal", "192.0.2.1", "[::1]");
-        overlay.forEach(host -> assertTrue(clients.usesOverlay(() -> web, host), host));
-        direct.forEach(host -> assertFalse(clients.usesOverlay(() -> web, host), host));
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "jdbc:postgresql://localhost/x",
-                "jdbc:postgresql://[::1]:5432/x?user=a@b",
-                "jdbc:postgresql:x",
-                "jdbc:mysql://user:secret@db.example.com:3306/x",
-                "jdbc:oracle:thin:@tcps://db.example.com:1521/x",
-                "jdbc:tc:postgresql:16://ignored/x",
-                "jdbc:h2:mem:x",
-                "r2dbc:h2:mem://x",
-                "r2dbc:postgresql://db.example.com/x",
-                "jdbc:mysql://address=(host=db.example.com)(port=3306),(host=::1,port=3306)/x",
-                "jdbc:oracle:thin:@(DESCRIPTION=(ADDRESS=(HOST=db.example.com))(CONNECT_DATA=(SERVER=DEDICATED)))",
-                "jdbc:sqlserver://;serverName=2001:db8::1",
-                "jdbc:mariadb://db-1/x?socketFactory=Own"
-            })
-    void leavesOtherJdbcUrlsAlone(String url) {
-        assertEquals(url, bind(url));
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "jdbc:mysql://user:secret@db-1/x",
-                "jdbc:sqlserver://db-1;a=b",
-                "jdbc:oracle:thin:@db:1521:a",
-                "jdbc:oracle:thin:@(DESCRIPTION=(ADDRESS=(PROTOCOL=tcp)(HOST = db-1)))",
-                "jdbc:mysql://(host=db-1)/x",
-                "jdbc:mysql://(port=3306,host=db-1)/x",
-                "jdbc:mysql://(host=db.example.com),db-1/x",
-                "jdbc:mysql://[db.example.com:3306,db-1]/x",
-                "jdbc:sqlserver://;serverName=db-1",
-                "jdbc:sqlserver://db.example.com;failoverPartner={db-1}",
-                "r2dbc:postgresql://db-1/x?socketFactory=Own",
-                "r2dbc:pool:mysql://user:secret@db-1/x"
-            })
-    void rejectsJdbcUrlsThatWouldLeaveTheOverlay(String url) {
-        assertInstanceOf(
-                FabricStartupException.class,
-                assertThrows(BindException.class, () -> bind(url)).getCause());
-    }
-
-    private String bind(String url) {
-        return new Binder(new MapConfigurationPropertySource(Map.of("url", url)))
-                .bind("url", Bindable.of(String.class), new JdbcUrlAdvisor(context).apply(BindHandler.DEFAULT))
-                .get();
+        overlay.forEach(host -> assertTrue(clients.usesOverlay(web::isOverlayHost, host), host));
+        direct.forEach(host -> assertFalse(clients.usesOverlay(web::isOverlayHost, host), host));
     }
 }

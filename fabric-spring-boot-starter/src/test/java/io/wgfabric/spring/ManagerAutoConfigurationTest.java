@@ -237,7 +237,11 @@ class ManagerAutoConfigurationTest {
     void peerOfTheSameApplicationJoinsAndLeavesThroughItsManager() throws Exception {
         String token;
         try (var context = application(
-                                "shop.urls[0]=jdbc:postgresql://localhost/x", "shop.urls[1]=jdbc:mysql://127.0.0.1/x")
+                                "shop.urls[0]=jdbc:postgresql://localhost/x",
+                                "shop.urls[1]=jdbc:mysql://127.0.0.1/x",
+                                "shop.urls[2]=https://approvals.example.com",
+                                "fabric.manager.bind=0.0.0.0",
+                                "fabric.peer.security.enabled=true")
                         .sources(OwnPeer.class)
                         .run();
                 var web = FabricPeer.builder().token(token(context, "web")).start()) {

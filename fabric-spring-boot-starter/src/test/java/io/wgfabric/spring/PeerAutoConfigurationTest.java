@@ -8,10 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.peer.FabricSocketFactory;
+import io.wgfabric.peer.RemoteNode;
 import io.wgfabric.test.TestFabric;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -23,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.Principal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,11 +41,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.Driver;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
@@ -53,11 +60,19 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.http.HttpHeaders;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.mock.env.MockEnvironment;
+import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.config.web.server.ServerHttpSecurity;
+import org.springframework.security.core.annotation.AuthenticationPrincipal;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.server.SecurityWebFilterChain;
+import org.springframework.security.web.server.util.matcher.ServerWebExchangeMatchers;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 import reactor.netty.http.Http2SslContextSpec;
 import reactor.netty.http.HttpProtocol;
@@ -69,6 +84,8 @@ import reactor.netty.transport.ProxyProvider;
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(180)
 class PeerAutoConfigurationTest {
+    private static final String NODE_AUTHENTICATION = "fabric.peer.security.enabled=true";
+
     @AutoClose
     private final TestFabric fabric = TestFabric.start();
 
@@ -124,7 +141,7 @@ class PeerAutoConfigurationTest {
 
     @Test
     void ownFilterChainAuthorizesEachConnectionRegardlessOfItsSession() throws Exception {
-        try (var context = application("fabric.peer.server.listen=both")
+        try (var context = application("fabric.peer.server.listen=both", NODE_AUTHENTICATION)
                         .sources(OwnSecurity.class)
                         .run();
                 var guest = fabric.addPeer("guest-1", "guest")) {
@@ -173,16 +190,134 @@ class PeerAutoConfigurationTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"management.server.address=127.0.0.1", "fabric.peer.server.host-ports=29001"})
+    void managementPortOpensOnLoopbackOrIfAllowed(String permission) throws Exception {
+        try (var context =
+                application("management.server.port=29001", permission).run()) {
+            assertEquals(
+                    200,
+                    send(host, request(context, "http://127.0.0.1:29001/actuator/health"))
+                            .statusCode());
+        }
+    }
+
+    /** Stands for any library with a server, such as gRPC. */
+    static class OwnServer {
+        @Bean
+        ServerSocket server() throws IOException {
+            return new ServerSocket();
+        }
+
+        @Bean
+        ApplicationRunner bind(ServerSocket server) {
+            return arguments -> server.bind(new InetSocketAddress(29090));
+        }
+    }
+
     @Test
-    void managementPortOpensWithAnAddressAndCallerAuthenticationCanBeDisabled() throws Exception {
-        try (var context = application(
-                        "management.server.port=0",
-                        "management.server.address=127.0.0.1",
-                        "fabric.peer.security.enabled=false")
-                .run()) {
-            String url = context.getEnvironment()
-                    .resolvePlaceholders("http://127.0.0.1:${local.management.port}/actuator/health");
-            assertEquals(200, send(host, request(context, url)).statusCode());
+    void anyServerOnTheHostStopsTheStart() throws IOException {
+        try (var olderThanTheApplication = new ServerSocket(0)) {
+            var application = application().sources(OwnServer.class).web(WebApplicationType.NONE);
+
+            String message =
+                    assertThrows(FabricStartupException.class, application::run).toString();
+
+            assertTrue(message.contains("listens on TCP port 29090 of the host's network"), message);
+            assertFalse(message.contains(Integer.toString(olderThanTheApplication.getLocalPort())), message);
+            assertThrows(ConnectException.class, () -> new Socket("localhost", 29090).close());
+        }
+    }
+
+    @RestController
+    static class OwnLogin {
+        @Bean
+        SecurityFilterChain chain(HttpSecurity http) throws Exception {
+            return http.securityMatcher("/caller")
+                    .authorizeHttpRequests(requests -> requests.anyRequest().authenticated())
+                    .formLogin(Customizer.withDefaults())
+                    .build();
+        }
+
+        @RequestMapping("/servlet-user")
+        String user(HttpServletRequest request) {
+            return request.getRemoteUser() + " " + request.isUserInRole("tag:web");
+        }
+    }
+
+    @Test
+    void callingNodeIsNotSignedInByDefault() throws Exception {
+        try (var context = application().sources(OwnLogin.class).run()) {
+            var response = send(overlay, request(context, "http://orders:PORT/caller"));
+            assertEquals(302, response.statusCode());
+            assertTrue(response.headers().firstValue("Location").orElseThrow().contains("/login"));
+            assertEquals(
+                    "null false",
+                    send(overlay, request(context, "http://orders:PORT/servlet-user"))
+                            .body());
+        }
+    }
+
+    @EnableAutoConfiguration
+    @RestController
+    static class ReactiveApplication {
+        @Bean
+        SecurityWebFilterChain chain(ServerHttpSecurity http) {
+            return http.securityMatcher(ServerWebExchangeMatchers.pathMatchers("/caller", "/admin"))
+                    .authorizeExchange(requests -> requests.pathMatchers("/admin")
+                            .hasAuthority("tag:admin")
+                            .anyExchange()
+                            .hasAuthority("tag:web"))
+                    .httpBasic(Customizer.withDefaults())
+                    .build();
+        }
+
+        @RequestMapping("/caller")
+        String caller(@AuthenticationPrincipal RemoteNode node, Principal principal) {
+            return node.name() + " " + principal.getName();
+        }
+
+        @RequestMapping("/outside-spring-security")
+        String principal(Principal principal) {
+            return principal.getName();
+        }
+    }
+
+    private ConfigurableApplicationContext runReactive(String... properties) {
+        return new SpringApplicationBuilder(ReactiveApplication.class)
+                .web(WebApplicationType.REACTIVE)
+                .properties(
+                        PeerApplication.WITHOUT_DATABASE,
+                        "server.port=0",
+                        "spring.security.user.password=staff",
+                        "fabric.peer.services=orders",
+                        "fabric.peer.token=" + token())
+                .properties(properties)
+                .run();
+    }
+
+    @Test
+    void webFluxGetsTheCallerAsPrincipal() throws Exception {
+        try (var context = runReactive(NODE_AUTHENTICATION)) {
+            var post = request(context, "http://orders:PORT/caller").POST(HttpRequest.BodyPublishers.noBody());
+            assertEquals("web-1 " + web.id(), send(overlay, post).body());
+            assertEquals(
+                    web.id().text(),
+                    send(overlay, request(context, "http://orders:PORT/outside-spring-security"))
+                            .body());
+
+            var browser = post.copy().header("Origin", "https://example.com");
+            var user =
+                    post.copy().header("Authorization", "Basic " + HttpHeaders.encodeBasicAuth("user", "staff", null));
+            for (var denied : List.of(browser, user, request(context, "http://orders:PORT/admin"))) {
+                assertEquals(403, send(overlay, denied).statusCode());
+            }
+        }
+    }
+
+    @Test
+    void webFluxDoesNotSignInTheCallerByDefault() throws Exception {
+        try (var context = runReactive()) {
             assertEquals(
                     401,
                     send(overlay, request(context, "http://orders:PORT/caller")).statusCode());
@@ -202,6 +337,7 @@ class PeerAutoConfigurationTest {
                 .sslContext(SslBundle.of(trusted).createSslContext())
                 .build();
         try (var context = application(
+                        NODE_AUTHENTICATION,
                         "server.http2.enabled=true",
                         "server.ssl.key-store=" + keys,
                         "server.ssl.key-store-password=changeit")
@@ -231,7 +367,7 @@ class PeerAutoConfigurationTest {
     @Test
     void shutdownWithdrawsThenFinishesRequestsThenStopsThePeer(@TempDir Path directory) throws Exception {
         Path token = Files.writeString(directory.resolve("token"), token() + "\n");
-        try (var context = application("fabric.peer.token=", "fabric.peer.token-file=" + token)
+        try (var context = application("fabric.peer.token=", "fabric.peer.token-file=" + token, NODE_AUTHENTICATION)
                 .run()) {
             HttpRequest slow = request(context, "http://orders:PORT/slow").build();
             assertShutsDownGracefully(
@@ -321,9 +457,11 @@ class PeerAutoConfigurationTest {
         "fabric.peer.token=s3cret, Cannot start the peer",
         "fabric.peer.token=, --tag TAG --ephemeral --uses unlimited",
         "fabric.peer.token-file=token, Remove one of them",
-        "management.server.port=9000, would open a host port",
+        "management.server.port=29000, add 29000 to fabric.peer.server.host-ports",
+        "shop.cache.url=redis://:s3cret@db-1, shop.cache.url names the overlay host db-1",
+        "shop.cache.server=db-1.fabric.internal, shop.cache.server names the overlay host db-1.fabric.internal",
         "spring.http.clients.imperative.factory=reactor spring.http.client.factory=reactor, Use the JDK's HTTP client",
-        "spring.autoconfigure.exclude= spring.datasource.url=jdbc:mysql://db-1/x?password=s3cret, Add a socket factory"
+        "spring.autoconfigure.exclude= spring.datasource.url=jdbc:mysql://db-1/x?password=s3cret, spring.datasource.url names the overlay host db-1"
     })
     void explainsStartupFailuresWithoutSecrets(String properties, String advice, CapturedOutput output) {
         assertThrows(RuntimeException.class, () -> {

@@ -31,7 +31,7 @@ public final class OverlayConnector extends Connector {
         super(new OverlayProtocol());
         setPort(port);
         setThrowOnFailure(true);
-        OverlayProtocol.attach(this, peer, /* alsoOnHost= */ false);
+        OverlayProtocol.attach(this, peer, /* alsoOnHost= */ false, /* callerIsPrincipal= */ true);
     }
 
     /**

@@ -14,8 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Presents the caller through the Servlet API. It is looked up only if the application asks for it. */
 final class CallerValve extends ValveBase {
-    CallerValve() {
+    private final boolean callerIsPrincipal;
+
+    CallerValve(boolean callerIsPrincipal) {
         super(/* asyncSupported= */ true);
+        this.callerIsPrincipal = callerIsPrincipal;
     }
 
     @Override
@@ -34,7 +37,7 @@ final class CallerValve extends ValveBase {
         }
     }
 
-    private static final class OverlayRequest extends HttpServletRequestWrapper {
+    private final class OverlayRequest extends HttpServletRequestWrapper {
         private final OverlayConnection connection;
 
         OverlayRequest(HttpServletRequest request, OverlayConnection connection) {
@@ -55,7 +58,7 @@ final class CallerValve extends ValveBase {
         @Override
         public @Nullable Principal getUserPrincipal() {
             Principal user = super.getUserPrincipal();
-            return user != null
+            return (user != null || !callerIsPrincipal)
                     ? user
                     : connection
                             .caller()
@@ -71,7 +74,7 @@ final class CallerValve extends ValveBase {
 
         @Override
         public boolean isUserInRole(String role) {
-            return super.getUserPrincipal() != null
+            return (super.getUserPrincipal() != null || !callerIsPrincipal)
                     ? super.isUserInRole(role)
                     : connection
                             .caller()

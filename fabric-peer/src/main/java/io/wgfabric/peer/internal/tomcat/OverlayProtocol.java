@@ -17,8 +17,9 @@ public final class OverlayProtocol extends Http11NioProtocol {
      * Prepares a connector with this protocol before it starts.
      *
      * @param alsoOnHost whether it also listens on the same port of the host
+     * @param callerIsPrincipal whether the Servlet API presents the calling node as the user, unless one has logged in
      */
-    public static void attach(Connector connector, FabricPeer peer, boolean alsoOnHost) {
+    public static void attach(Connector connector, FabricPeer peer, boolean alsoOnHost, boolean callerIsPrincipal) {
         if (!(connector.getProtocolHandler() instanceof OverlayProtocol protocol)) {
             throw new IllegalStateException("Cannot listen on the overlay with "
                     + connector.getProtocolHandlerClassName() + "; do not set Tomcat's protocol");
@@ -28,7 +29,7 @@ public final class OverlayProtocol extends Http11NioProtocol {
             if (event.getType().equals(Lifecycle.BEFORE_START_EVENT)) {
                 Pipeline pipeline = connector.getService().getContainer().getPipeline();
                 if (Arrays.stream(pipeline.getValves()).noneMatch(CallerValve.class::isInstance)) {
-                    pipeline.addValve(new CallerValve());
+                    pipeline.addValve(new CallerValve(callerIsPrincipal));
                 }
             }
         });
