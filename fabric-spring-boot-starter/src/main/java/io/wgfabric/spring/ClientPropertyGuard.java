@@ -5,9 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.PlaceholderConfigurerSupport;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
@@ -15,6 +19,7 @@ import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.core.PriorityOrdered;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
@@ -26,23 +31,27 @@ import org.springframework.util.StringUtils;
  * Stops the start if a property names an overlay host, unless its client is known to use the peer. Any other client would
  * look for the host on the host's network, and send its credentials to a machine of the same name.
  *
- * <p>It checks each property while Spring Boot binds it, before the client exists. Once the peer runs, it also checks the
- * application's whole configuration, which covers {@code Value} and {@code Environment.getProperty}. Thread-safe.
+ * <p>It checks each property while Spring binds or injects it, before the client exists. Once the peer runs, it also checks
+ * the application's whole configuration, which covers {@code Environment.getProperty}. Thread-safe.
  */
-final class ClientPropertyGuard implements ConfigurationPropertiesBindHandlerAdvisor {
+final class ClientPropertyGuard
+        implements ConfigurationPropertiesBindHandlerAdvisor, BeanFactoryPostProcessor, PriorityOrdered {
     /** These configure no client, or one that must use the host's network. */
     private static final List<String> NEVER_CHECKED = List.of(
             "fabric.*",
+            "hostname",
             "server.*",
             "management.server.*",
             "management.metrics.tags.*",
             "logging.level.*",
             "spring.cloud.client.*");
 
-    /** These also hold the settings of other programs, so their properties count only once they are bound. */
+    /** These also hold the settings of other programs, so their properties count only once they are bound or injected. */
     private static final List<String> SHARED_SOURCES = List.of(
             StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
             StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^:${}]+)");
 
     private final ConfigurableListableBeanFactory beans;
     private final ConfigurableEnvironment environment;
@@ -51,6 +60,26 @@ final class ClientPropertyGuard implements ConfigurationPropertiesBindHandlerAdv
     ClientPropertyGuard(ConfigurableListableBeanFactory beans, ConfigurableEnvironment environment) {
         this.beans = beans;
         this.environment = environment;
+    }
+
+    /** Precedes the resolver of placeholders, after which the name of the property is lost. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void postProcessBeanFactory(ConfigurableListableBeanFactory factory) {
+        // Without such a bean, Spring resolves placeholders only if there is no other resolver.
+        if (factory.getBeanNamesForType(PlaceholderConfigurerSupport.class, true, false).length > 0) {
+            factory.addEmbeddedValueResolver(text -> {
+                Matcher placeholder = PLACEHOLDER.matcher(text);
+                if (placeholder.find()) {
+                    checkBound(placeholder.group(1), environment.resolvePlaceholders(text));
+                }
+                return text;
+            });
+        }
     }
 
     @Override

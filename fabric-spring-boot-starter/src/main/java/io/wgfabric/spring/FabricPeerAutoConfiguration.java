@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryInitializer;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -21,6 +22,7 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.ConfigurationCondition;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.StringUtils;
 
@@ -34,7 +36,6 @@ import org.springframework.util.StringUtils;
     ReactiveCallerConfiguration.class,
     DetachedPeerPostProcessor.class,
     PostgresUrlRouter.class,
-    ClientPropertyGuard.class,
     HostPortGuard.class,
     ServiceAnnouncer.class,
     PeerMonitoringConfiguration.class
@@ -80,6 +81,12 @@ public final class FabricPeerAutoConfiguration {
         try (var in = new FileInputStream(properties.tokenFile())) {
             return new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
         }
+    }
+
+    @Bean
+    static ClientPropertyGuard fabricClientPropertyGuard(
+            ConfigurableListableBeanFactory beans, ConfigurableEnvironment environment) {
+        return new ClientPropertyGuard(beans, environment);
     }
 
     /** Starts the peer before the application's beans. Spring destroys beans in reverse order, so it also stops last. */

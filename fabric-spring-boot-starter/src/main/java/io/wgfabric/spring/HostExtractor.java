@@ -13,9 +13,13 @@ final class HostExtractor {
     private static final Pattern DATABASE_URL = Pattern.compile("(?is)\\s*(?:jdbc|r2dbc):(?!tc:|h2:mem:|h2:file:)"
             + "(?:(?:oracle:.*@(?:\\w*:?//)?|[\\w:+-]+//(?:[^/?;]*@)?)(?<hosts>[^/?;]*))?");
 
-    /** Matches another URL up to its list of hosts. gRPC writes {@code dns:///HOST}. */
-    private static final Pattern URL = Pattern.compile(
-            "(?i)\\s*(?!jdbc:|r2dbc:|[\\w:]*(?:file|classpath):)(?:dns:///|[\\w:+.(-]+://)(?:[^/?]*@)?(?<hosts>[^/?;]*)");
+    /**
+     * Matches another URL up to its list of hosts, unless it names a file, a bucket or a secret. gRPC writes {@code
+     * dns:///HOST} or {@code dns:HOST}.
+     */
+    private static final Pattern URL =
+            Pattern.compile("(?i)\\s*(?!jdbc:|r2dbc:|[\\w:]*(?:file|classpath):|(?:unix|s3a?|gs|sm):)"
+                    + "(?:dns:(?:///|(?!/))|[\\w:+.(-]+://)(?:[^/?]*@)?(?<hosts>[^/?;]*)");
 
     private static final Pattern URL_SEPARATOR = Pattern.compile(",(?=\\s*[\\w+.-]+://)");
 
@@ -30,10 +34,11 @@ final class HostExtractor {
     private static final Pattern IPV6_ADDRESS =
             Pattern.compile("\\[?((?:\\p{XDigit}{0,4}:){2,7}\\p{XDigit}{0,4})(?:].*)?");
     private static final Pattern NAME_AND_PORT =
-            Pattern.compile("(?<name>[\\w-]{1,63}(?<domain>(?:\\.[\\w-]{1,63})+)?)\\.?(?<port>:\\d{2,5})?");
+            Pattern.compile("(?<name>[\\w-]{1,63}(?<domain>(?:\\.[\\w-]{1,63})+)?)\\.?(?<port>:\\d{2,5}(?:/.*)?)?");
     private static final Pattern NUMBER_OR_SWITCH = Pattern.compile("(?i)-?\\d+|true|false|none");
     private static final Pattern HOST_PROPERTY = Pattern.compile(
-            ".*((?<!virtual)hosts?|hostnames?|address(es)?|servername|servers|nodes|brokers|contactpoints)");
+            ".*((?<!virtual)hosts?|hostnames?|address(es)?|servername|(?<!ob)servers?|nodes|brokers?|contactpoints"
+                    + "|ur[il]s?|connect(ion)?string|client.*target)");
 
     private HostExtractor() {}
 
@@ -53,7 +58,7 @@ final class HostExtractor {
         boolean isHostProperty = HOST_PROPERTY
                 .matcher(property.toLowerCase(Locale.ROOT).replaceAll("[^a-z]", ""))
                 .matches();
-        return Stream.of(value.split(",", -1))
+        return Stream.of(value.split("[,;]", -1))
                 .map(String::strip)
                 .filter(element -> element.length() <= MAX_NAME_LENGTH)
                 .flatMap(element -> hostOf(element, isHostProperty))

@@ -5,29 +5,41 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.AvailabilityState;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.context.event.ApplicationStartedEvent;
-import org.springframework.boot.context.event.SpringApplicationEvent;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
+import org.springframework.core.Ordered;
 import org.springframework.util.PatternMatchUtils;
 
 /**
  * Stops the start if it has opened a TCP port on the host's network that the configuration does not allow. It asks the
  * operating system, so it needs no knowledge of the library that has opened the port.
  */
-final class HostPortGuard implements BeanFactoryPostProcessor, ApplicationListener<SpringApplicationEvent> {
+final class HostPortGuard implements BeanFactoryPostProcessor, ApplicationListener<ApplicationEvent>, Ordered {
     private static final System.Logger LOGGER = System.getLogger(HostPortGuard.class.getName());
+    private static final Set<AvailabilityState> AVAILABLE =
+            Set.of(LivenessState.CORRECT, ReadinessState.ACCEPTING_TRAFFIC);
 
     /** A bean with ports that the starter itself opens on the host. */
     record IntendedPorts(List<Integer> ports) {}
 
     /** The sockets that are older than the application's beans, such as those of a debugger or a Java agent. */
     private volatile Set<InetSocketAddress> inherited = Set.of();
+
+    private final AtomicReference<@Nullable ApplicationContext> unchecked = new AtomicReference<>();
 
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
@@ -37,14 +49,25 @@ final class HostPortGuard implements BeanFactoryPostProcessor, ApplicationListen
         inherited = listeningSockets();
     }
 
-    /** Checks both before the application's runners, which may never return, and after them. */
+    /**
+     * Checks both before the application's runners, which may never return, and after them. The listeners of either event
+     * can open a port too, so the check waits for the change of availability that Spring Boot publishes next.
+     */
     @Override
-    public void onApplicationEvent(SpringApplicationEvent event) {
+    public void onApplicationEvent(ApplicationEvent event) {
         if (event instanceof ApplicationStartedEvent started) {
-            check(started.getApplicationContext());
+            unchecked.set(started.getApplicationContext());
         } else if (event instanceof ApplicationReadyEvent ready) {
-            check(ready.getApplicationContext());
+            unchecked.set(ready.getApplicationContext());
+        } else if (event instanceof AvailabilityChangeEvent<?> change && AVAILABLE.contains(change.getState())) {
+            Optional.ofNullable(unchecked.getAndSet(null)).ifPresent(this::check);
         }
+    }
+
+    /** Precedes the announcement of the application's services. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
     }
 
     private void check(ApplicationContext context) {

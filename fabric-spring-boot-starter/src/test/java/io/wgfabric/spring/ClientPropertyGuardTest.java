@@ -43,6 +43,11 @@ class ClientPropertyGuardTest {
         String reportsUrl(@Value("${reports.url:}") String url) {
             return url;
         }
+
+        @Bean
+        String mailRoute(@Value("${HOSTNAME:}") String self, @Value("${mail.host:localhost}") String server) {
+            return self + " to " + server;
+        }
     }
 
     private static ConfigurableApplicationContext run(Map<String, Object> variables, String... arguments) {
@@ -73,6 +78,11 @@ class ClientPropertyGuardTest {
     })
     void boundEnvironmentVariableStopsTheStart(String variable, String value, String property) {
         assertStops(property, Map.of(variable, value));
+    }
+
+    @Test
+    void injectedEnvironmentVariableStopsTheStart() {
+        assertStops("mail.host", Map.of("MAIL_HOST", "db-1"));
     }
 
     @Test

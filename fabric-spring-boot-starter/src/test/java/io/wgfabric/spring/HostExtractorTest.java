@@ -35,6 +35,12 @@ class HostExtractorTest {
                     http://search-1:9200, https://search-2:9200/x | search-1 search-2
                     failover:(tcp://queue-1:61616,tcp://queue-2:61616) | queue-1 queue-2
                     dns:///orders:9090 | orders
+                    dns:orders:9090 | orders
+                    zk-1:2181,zk-2:2181/shop | zk-1 zk-2
+                    cache-1:6379;cache-2:6379 | cache-1 cache-2
+                    text/html;charset=UTF-8 | ''
+                    s3://invoices/2027 | ''
+                    unix://var/run/docker.sock | ''
                     optional:file://./config | ''
                     kafka-1:9092, kafka-2:9092 | kafka-1 kafka-2
                     db-1.fabric.internal. | db-1.fabric.internal
@@ -58,6 +64,13 @@ class HostExtractorTest {
                     spring.cassandra.contact-points[0] | db-1 | db-1
                     spring.rabbitmq.addresses | queue-1,queue-2 | queue-1 queue-2
                     spring.datasource.hikari.data-source-properties.serverName | db-1 | db-1
+                    spring.elasticsearch.uris | search-1 | search-1
+                    spring.couchbase.connection-string | db-1 | db-1
+                    spring.grpc.client.channel.shop.target | orders | orders
+                    spring.flyway.target | latest | ''
+                    shop.smtp-server | mail | mail
+                    shop.observer | console | ''
+                    shop.login-url | /login | ''
                     spring.rabbitmq.virtual-host | shop | ''
                     shop.prefer-ip-address | true | ''
                     shop.max-hosts | 10 | ''

@@ -46,10 +46,10 @@ import org.postgresql.Driver;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
-import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslStoreBundle;
@@ -59,6 +59,7 @@ import org.springframework.boot.web.server.WebServerFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.http.HttpHeaders;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -209,9 +210,10 @@ class PeerAutoConfigurationTest {
             return new ServerSocket();
         }
 
-        @Bean
-        ApplicationRunner bind(ServerSocket server) {
-            return arguments -> server.bind(new InetSocketAddress(29090));
+        /** This is the last step of a start. */
+        @EventListener
+        void bind(ApplicationReadyEvent event) throws IOException {
+            event.getApplicationContext().getBean(ServerSocket.class).bind(new InetSocketAddress(29090));
         }
     }
 
