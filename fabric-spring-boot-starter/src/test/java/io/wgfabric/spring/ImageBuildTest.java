@@ -35,6 +35,7 @@ class ImageBuildTest {
         @Bean
         FabricPeer peer(Fabric fabric) throws IOException {
             return FabricPeer.builder()
+                    .name("shop")
                     .token(fabric.tokens().issue(token -> token.ephemeral()).token())
                     .start();
         }
@@ -76,19 +77,19 @@ class ImageBuildTest {
     }
 
     /** Does what Spring Boot's build plugins do. */
-    private void processAot(String property) throws Exception {
+    private void processAot(String... options) throws Exception {
         Path sources = directory.resolve("sources");
         String output = directory.resolve("aot").toString();
-        java(
-                0,
-                property,
+        List<String> command = new ArrayList<>(List.of(options));
+        command.addAll(List.of(
                 SpringApplicationAotProcessor.class.getName(),
                 ImageApplication.class.getName(),
                 sources.toString(),
                 output,
                 output,
                 "shop",
-                "shop");
+                "shop"));
+        java(0, command.toArray(String[]::new));
         try (Stream<Path> files = Files.walk(sources)) {
             String[] arguments = Stream.concat(
                             Stream.of("-proc:none", "-nowarn", "-cp", classPath(), "-d", output),
@@ -116,15 +117,17 @@ class ImageBuildTest {
     @Test
     void trainingRunStartsNeitherTheManagerNorAPeerOfTheApplication() throws Exception {
         Path keys = directory.resolve("keys");
+        String manager = "-Dfabric.manager.data-directory=" + keys;
+        String ownPeer = "-Dspring.main.sources=" + OwnPeer.class.getName();
+        processAot(manager, ownPeer);
 
-        String output = run(
-                0,
-                TRAINING,
-                "-Dfabric.manager.data-directory=" + keys,
-                "-Dspring.main.sources=" + OwnPeer.class.getName());
-
-        assertTrue(output.contains("Injected the peer detached"), output);
+        for (String output : List.of(run(0, TRAINING, manager, ownPeer), run(0, TRAINING, manager, AOT))) {
+            assertTrue(output.contains("Injected the peer detached"), output);
+        }
         assertFalse(Files.exists(keys));
+
+        String production = run(0, AOT, manager, "-Dfabric.manager.self=127.77.4.2");
+        assertTrue(production.contains("Injected the peer shop"), production);
     }
 
     @Test
