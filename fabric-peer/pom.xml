@@ -22,6 +22,12 @@
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-agent</artifactId>
     </dependency>
+    <!-- For its Jackson modules, so that an application can return a RemoteNode as JSON. -->
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-client</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-netstack</artifactId>
