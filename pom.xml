@@ -78,6 +78,7 @@
     <jacoco.argLine/>
     <!-- The platforms for which fabric-netstack is built, such as host,linux-arm64. -->
     <netstack.platforms>host</netstack.platforms>
+    <netstack.all-platforms>linux-amd64,linux-arm64,darwin-amd64,darwin-arm64,windows-amd64,windows-arm64</netstack.all-platforms>
     <!-- Whether the build fails without a usable Go, instead of leaving the helper out. -->
     <netstack.required>false</netstack.required>
     <!-- The exact Go version, which Go downloads if necessary; empty means the installed one. -->
@@ -788,11 +789,18 @@
         </plugins>
       </build>
     </profile>
+    <!-- For jars that leave this machine. Without it, they have the helper of userspace peers only for this platform. -->
+    <profile>
+      <id>all-platforms</id>
+      <properties>
+        <netstack.platforms>${netstack.all-platforms}</netstack.platforms>
+      </properties>
+    </profile>
     <!-- Adds what Maven Central requires, and compares the API with the last release; .ci/release runs it. -->
     <profile>
       <id>release</id>
       <properties>
-        <netstack.platforms>linux-amd64,linux-arm64,darwin-amd64,darwin-arm64,windows-amd64,windows-arm64</netstack.platforms>
+        <netstack.platforms>${netstack.all-platforms}</netstack.platforms>
         <netstack.required>true</netstack.required>
         <netstack.toolchain>go${go.version}</netstack.toolchain>
       </properties>

@@ -36,6 +36,20 @@ final class DocumentationTest {
         assertNone(CHECKER.untestedCodeBlocks());
     }
 
+    /** {@code .ci/netstack} checks what the profile builds. */
+    @Test
+    void jarsThatUsersBuildHaveTheHelperForAllPlatforms() {
+        List<String> builds = RepositoryFiles.list(RepositoryFiles.ROOT).stream()
+                .filter(file -> RepositoryFiles.name(file).endsWith(".md"))
+                .flatMap(file -> RepositoryFiles.read(file).lines())
+                .filter(line -> line.matches("mvn .*(install|-Porders).*"))
+                .toList();
+
+        assertFalse(builds.isEmpty(), "the installation is not documented");
+        assertNone(
+                builds.stream().filter(line -> !line.contains("all-platforms")).toList());
+    }
+
     @Test
     void everyStatementAboutARoleNamesAnExistingTest() {
         String page = RepositoryFiles.read(RepositoryFiles.ROOT.resolve("docs/concepts/security.md"));

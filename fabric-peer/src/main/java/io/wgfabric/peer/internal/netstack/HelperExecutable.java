@@ -39,9 +39,9 @@ final class HelperExecutable {
                 .getClassLoader()
                 .getResourceAsStream("META-INF/native/" + platform + "/" + name)) {
             if (in == null) {
-                throw new IOException(
-                        "the network helper for " + platform + " is missing; add the dependency io.wgfabric:" + NAME
-                                + " with the classifier " + platform + ", or install Go if you build from source");
+                throw new IOException("the network helper for " + platform
+                        + " is missing; add the dependency io.wgfabric:" + NAME + " with the classifier " + platform
+                        + ", or build from source with Go and -Pall-platforms");
             }
             Files.copy(in, file);
         }

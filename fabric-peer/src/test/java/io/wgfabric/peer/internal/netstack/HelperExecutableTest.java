@@ -41,7 +41,7 @@ final class HelperExecutableTest {
 
         assertEquals(
                 "the network helper for plan9-amd64 is missing; add the dependency io.wgfabric:fabric-netstack"
-                        + " with the classifier plan9-amd64, or install Go if you build from source",
+                        + " with the classifier plan9-amd64, or build from source with Go and -Pall-platforms",
                 failure.getMessage());
     }
 }
