@@ -70,9 +70,13 @@ public final class FabricPeer implements Closeable {
 
     private static final Set<FabricPeer> RUNNING = ConcurrentHashMap.newKeySet();
 
+    static {
+        Slf4jWarningFilter.install();
+    }
+
     private final UserspaceNode node;
 
-    /** Keeps a socket factory working after a workload has joined again. */
+    /** Keeps a socket factory working after the peer has joined again. */
     private final NodeId initialId;
 
     private final SocketFactory socketFactory;

@@ -87,6 +87,10 @@ final class PeerResourceTest extends ClusterTestBase {
         Process program = startProgram();
         try {
             assertEquals(0, program.waitFor());
+            String output = Files.readString(data.resolveSibling("log"));
+            assertFalse(output.contains("restricted method"), "Java 24 and later warn about native code");
+            assertFalse(output.contains("sun.misc.Unsafe"), "Java 24 and later warn about Unsafe");
+            assertFalse(output.contains("SLF4J"), "the application has no SLF4J provider");
         } finally {
             program.destroyForcibly();
             System.out.print(Files.readString(data.resolveSibling("log")));

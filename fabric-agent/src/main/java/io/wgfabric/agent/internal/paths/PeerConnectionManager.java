@@ -60,6 +60,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerConnectionManager implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(PeerConnectionManager.class.getName());
+    private static final String THREAD_NAME = "fabric-paths";
 
     /** The proxies share one port, and have random addresses in this range. It is too large for a local user to occupy. */
     private static final Prefix PROXY_ADDRESSES = Prefix.parse("127.64.0.0/10");
@@ -210,7 +211,10 @@ public final class PeerConnectionManager implements AutoCloseable {
     public static PeerConnectionManager start(
             NodeId self, NodeEndpoints ports, PortSharing sharing, ControlPlaneClient client, Listener listener)
             throws IOException {
-        UdpEventLoop loop = new UdpEventLoop("fabric-paths");
+        // Only a host's own sockets need the native transport, to send probes that must not be fragmented.
+        UdpEventLoop loop = sharing == PortSharing.FORWARDED
+                ? UdpEventLoop.withoutWarnings(THREAD_NAME)
+                : new UdpEventLoop(THREAD_NAME);
         boolean started = false;
         try {
             var manager = loop.call(() -> new PeerConnectionManager(self, ports, sharing, client, listener, loop));

@@ -148,7 +148,7 @@ public final class UdpSocket implements AutoCloseable {
     private static UdpSocket bind(UdpEventLoop loop, InetSocketAddress address, Receiver receiver, boolean sharePort)
             throws IOException {
         Channel channel = open(loop, address.getAddress());
-        UdpSocket socket = new UdpSocket(channel, enableOffload(channel) ? MAX_BATCH_DATAGRAMS : 1);
+        UdpSocket socket = new UdpSocket(channel, loop.isNative() && enableOffload(channel) ? MAX_BATCH_DATAGRAMS : 1);
         channel.config().setAllocator(ALLOCATOR);
         channel.config().setOption(ChannelOption.SO_RCVBUF, KERNEL_BUFFER_BYTES);
         channel.config().setOption(ChannelOption.SO_SNDBUF, KERNEL_BUFFER_BYTES);
