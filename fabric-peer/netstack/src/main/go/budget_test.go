@@ -130,7 +130,7 @@ func TestBudgetIsReturned(t *testing.T) {
 	for _, port := range []uint16{80, 80, 81, 82} {
 		jvm, helper := newPair(t)
 		go func() {
-			n.connect(helper, netip.AddrPortFrom(n.config.Load().Addresses[0], port), false)
+			n.connect(helper, netip.AddrPortFrom(n.config.Load().Addresses[0], port), false, false)
 			helper.Close()
 		}()
 		if _, err := jvm.receive(nil); (err == nil) != (port == 80) {

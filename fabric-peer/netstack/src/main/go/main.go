@@ -1,8 +1,8 @@
 // Command fabric-netstack is the data plane of a userspace peer: wireguard-go on gVisor's TCP/IP stack.
 //
 // The JVM starts it with a private directory, in which it listens on a Unix socket. It prints a line once it is ready,
-// and another whenever a window of the flow log gets its first flow. It exits when its standard input closes.
-// It decides nothing and stores nothing.
+// and another whenever a window of the flow log gets its first flow. Its standard input carries the pulses of
+// a replica, and it exits when that input closes. It decides nothing and stores nothing.
 //
 // Each connection to the socket serves one request, and carries frames: a 32-bit big-endian length and that many
 // bytes. The first frame is the request in JSON. The response starts with a status frame, which is empty or has an
@@ -43,6 +43,8 @@ type request struct {
 	Config   *config
 	Sequence int64
 	Unframed bool
+	Replica  bool         // whether Remote is a replica of a service
+	Departed []netip.Addr // the addresses whose node is gone
 	Drain    struct {
 		Ports           []uint16 // nil for all
 		UntilUnixMillis int64
@@ -76,7 +78,7 @@ func main() {
 	go n.serve(listener)
 	fmt.Println(readyLine)
 
-	io.Copy(io.Discard, os.Stdin)
+	n.followPulses(os.Stdin)
 	listener.Close()
 	os.Remove(filepath.Join(directory, "fabric-netstack"))
 	os.Chdir("..") // Windows cannot remove a working directory.
@@ -133,11 +135,14 @@ func (n *network) handle(c client) error {
 		n.drain(r.Drain.Ports, time.Until(time.UnixMilli(r.Drain.UntilUnixMillis)))
 		return c.respond(nil, nil)
 	case "connect":
-		return n.connect(c, r.Remote, r.Unframed)
+		return n.connect(c, r.Remote, r.Unframed, r.Replica)
 	case "accept":
 		return n.accept(c, r.Port)
 	case "reset":
-		n.resetOne(r.Port, r.Remote)
+		n.resetIf(func(s *stream) bool { return s.local.Port() == r.Port && s.remote == r.Remote })
+		return c.respond(nil, nil)
+	case "departed":
+		n.resetDeparted(r.Departed)
 		return c.respond(nil, nil)
 	case "udp":
 		return n.serveUDP(c, r.Port)

@@ -68,6 +68,7 @@ type network struct {
 	budget     *budget
 	fragmenter *fragmenter
 	trimmer    heapTrimmer
+	isPaused   atomic.Bool // whether all packets are dropped; see followPulses
 
 	mu         sync.Mutex
 	sequence   int64 // of the current configuration
@@ -95,8 +96,11 @@ func newNetwork(budgetBytes int) (*network, error) {
 	n.config.Store(&config{MTU: minMTU})
 	// Unlike a listening socket, a forwarder cannot reuse the ports of a connection in TIME-WAIT.
 	timeWait := tcpip.TCPTimeWaitTimeoutOption(time.Second / 2)
+	maxRTO, retries := tcpip.TCPMaxRTOOption(probeInterval), tcpip.TCPMaxRetriesOption(maxRetries)
 	for _, option := range []tcpip.SettableTransportProtocolOption{
 		&timeWait,
+		&maxRTO,
+		&retries,
 		&tcpip.TCPReceiveBufferSizeRangeOption{Min: minReceiveBytes, Default: minReceiveBytes, Max: maxReceiveBytes},
 		&tcpip.TCPSendBufferSizeRangeOption{Min: minSendBytes, Default: minSendBytes, Max: maxSendBytes},
 	} {
@@ -181,7 +185,7 @@ func (n *network) WritePackets(packets stack.PacketBufferList) (int, tcpip.Error
 	for _, packet := range packets.AsSlice() {
 		view := packet.ToView()
 		switch t, mtu := n.route(destinationOf(view.AsSlice())); {
-		case t == nil:
+		case t == nil || n.isPaused.Load():
 			view.Release()
 		case mtu == 0 || view.Size() <= mtu:
 			t.enqueue(view)

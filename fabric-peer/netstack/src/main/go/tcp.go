@@ -43,7 +43,7 @@ type stream struct {
 func (n *network) newStream(events *waiter.Queue, endpoint tcpip.Endpoint, remote netip.AddrPort, h holder, opened time.Time) *stream {
 	id := endpoint.Info().(*stack.TransportEndpointInfo).ID
 	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
-	endpoint.SocketOptions().SetKeepAlive(true)
+	keepAlive(endpoint, userTimeout/2)
 	receive, send := n.budget.newBuffers(endpoint, h)
 	return &stream{gonet.NewTCPConn(events, endpoint), endpoint, local, remote, h.flow, opened, receive, send, n.trafficRecorder(h.flow)}
 }
@@ -88,12 +88,12 @@ func (n *network) reset(s *stream) {
 	s.endpoint.Close()
 }
 
-// resetOne aborts a connection ahead of the frames that it has yet to send.
-func (n *network) resetOne(port uint16, remote netip.AddrPort) {
+// resetIf aborts the matching connections, ahead of the frames that they have yet to send.
+func (n *network) resetIf(matches func(*stream) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for s := range n.streams {
-		if s.local.Port() == port && s.remote == remote {
+		if matches(s) {
 			n.reset(s)
 		}
 	}
@@ -204,7 +204,7 @@ func (n *network) accept(c client, port uint16) error {
 
 // connect opens a connection and pipes it. Unframed data starts after an empty frame from the client, which therefore
 // cannot read any of it along with the response.
-func (n *network) connect(c client, remote netip.AddrPort, unframed bool) error {
+func (n *network) connect(c client, remote netip.AddrPort, unframed, isReplica bool) error {
 	h, opened := n.config.Load().holderOf(outboundFlow("tcp", remote)), time.Now()
 	if !n.admit(attempt{flow: h.flow}) {
 		return errors.New("denied by the access policy")
@@ -220,6 +220,10 @@ func (n *network) connect(c client, remote netip.AddrPort, unframed bool) error 
 	}
 	s := n.newStream(&events, endpoint, remote, h, opened)
 	n.track(s)
+	if isReplica {
+		keepAlive(endpoint, probeInterval)
+		go n.resetIfSilent(s)
+	}
 	c.respond(describe(s.local, s.remote, s.opened), nil)
 	if !unframed {
 		s.pipe(c)

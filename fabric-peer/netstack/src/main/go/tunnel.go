@@ -98,7 +98,7 @@ func (t *tunnel) Write(buffers [][]byte, offset int) (int, error) {
 	t.network.trimmer.count(len(buffers))
 	for _, data := range buffers {
 		data, family := data[offset:], header.IPv4ProtocolNumber
-		if !t.network.accepts(data) {
+		if t.network.isPaused.Load() || !t.network.accepts(data) {
 			continue
 		}
 		if header.IPVersion(data) == header.IPv6Version {

@@ -55,6 +55,8 @@ public enum ProblemType implements TextEnum {
     NOT_ALLOWED(Category.DENIED),
     TOO_MANY_REQUESTS(Category.UNAVAILABLE),
     NODE_REMOVED(Category.DENIED),
+    /** The managers have removed an ephemeral peer only because it was offline. It may join again. */
+    NODE_TIMED_OUT(Category.DENIED),
     /**
      * This manager has no record of the calling node. Another one may, so the node must not conclude that it was
      * removed.

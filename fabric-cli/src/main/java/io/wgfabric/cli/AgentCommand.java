@@ -190,6 +190,9 @@ abstract class AgentCommand implements Callable<Integer> {
         /** Whether this process began with an existing node. If so, it never leaves the cluster when it stops. */
         private boolean resumed;
 
+        /** Whether the node is ephemeral, so that the managers remove it during a long outage. */
+        private boolean ephemeral;
+
         @Override
         void readOptions(FastArgParser parser) {
             super.readOptions(parser);
@@ -210,6 +213,7 @@ abstract class AgentCommand implements Callable<Integer> {
             boolean joins = true;
             if (credential.canResume(nodeOptions.store())) {
                 resumed = true;
+                ephemeral = true;
                 joins = !setupOnly.isEnabled() && resume(nodeOptions.store());
             }
             while (joins) {
@@ -220,7 +224,7 @@ abstract class AgentCommand implements Callable<Integer> {
 
         @Override
         @Nullable Predicate<Agent> rejoinCondition() {
-            return credential.isWorkload() ? this::prepareRejoin : null;
+            return ephemeral ? this::prepareRejoin : null;
         }
 
         private boolean prepareRejoin(Agent agent) {
@@ -238,7 +242,7 @@ abstract class AgentCommand implements Callable<Integer> {
             retained.write(store);
             try (var daemon = new UserspaceDaemon(store, userspaceOptions, ports)) {
                 JoinClient.requireUnusedDirectory(store, NodeRole.PEER);
-                List<String> managers = managerOption.addressStrings();
+                List<String> managers = credential.managers(managerOption.addressStrings());
                 JoinResponse response = credential.join(
                         nodeName,
                         managers,
@@ -251,7 +255,8 @@ abstract class AgentCommand implements Callable<Integer> {
                     nodeOptions.println(message);
                     return false;
                 }
-                if (response.node().ephemeral() && !resumed) {
+                ephemeral = response.node().ephemeral();
+                if (ephemeral && !resumed) {
                     daemon.node().leaveOnClose();
                 }
                 return runUserspace(store, daemon, List.of(), message);
@@ -265,7 +270,7 @@ abstract class AgentCommand implements Callable<Integer> {
             }
             LocalNodeStore store = nodeOptions.store();
             var ports = WireGuardPorts.choose(wireguardPort, sparePort, interfaceName, nodeOptions::progress);
-            List<String> managers = managerOption.addressStrings();
+            List<String> managers = credential.managers(managerOption.addressStrings());
             var host = new HostAgentLauncher();
             JoinResponse response;
             try {
@@ -301,7 +306,8 @@ abstract class AgentCommand implements Callable<Integer> {
                 nodeOptions.println(message);
                 return false;
             }
-            boolean leavesOnStop = response.node().ephemeral() && !resumed;
+            ephemeral = response.node().ephemeral();
+            boolean leavesOnStop = ephemeral && !resumed;
             return agentOptions.runAgent(store, List.of(), message, leavesOnStop, rejoinCondition(), nodeOptions.out());
         }
 

@@ -49,7 +49,7 @@ final class JoinCredentialOptions {
                     + " Copy it from the web UI or from 'fabric token rules'.")
     private @Nullable String pin;
 
-    /** Set once a workload's node has been removed after an outage. */
+    /** Set once an ephemeral node has been removed after an outage. */
     private @Nullable EnrollmentClient rejoinClient;
 
     void readOptions(FastArgParser parser) {
@@ -93,10 +93,17 @@ final class JoinCredentialOptions {
                 && store.identity().cluster().equals(pin().cluster());
     }
 
-    /** Prepares a workload's next join after its agent has ended. Returns false if the node stays out. */
+    /** Prepares the next join after the agent has ended. Returns false if the node stays out. */
     boolean prepareRejoin(Agent agent) {
         rejoinClient = agent.rejoinClient().orElse(null);
         return rejoinClient != null;
+    }
+
+    /** Returns the given managers, followed by those that the previous node knew. They may be newer than the token's. */
+    List<String> managers(List<String> preferred) {
+        return rejoinClient == null
+                ? preferred
+                : rejoinClient.preferring(preferred).managers();
     }
 
     /** Obtains a join token, and joins with it. */
@@ -118,9 +125,5 @@ final class JoinCredentialOptions {
                 EnrollmentClient.NO_TIMEOUT,
                 console::progress,
                 joiner);
-    }
-
-    boolean isWorkload() {
-        return isSet(idTokenFile);
     }
 }

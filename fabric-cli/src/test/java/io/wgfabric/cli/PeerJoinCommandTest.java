@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
@@ -82,6 +85,10 @@ final class PeerJoinCommandTest extends ClusterTestBase {
     }
 
     private Process startAgent(ManagerServer manager) throws IOException {
+        return startAgent(manager, "FABRIC_ID_TOKEN_FILE", jwt.toString());
+    }
+
+    private Process startAgent(ManagerServer manager, String variable, String credential) throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var builder = new ProcessBuilder(
                 java, "-XX:TieredStopAtLevel=1", FabricMain.class.getName(), "peer", "join", "--name", "web");
@@ -95,8 +102,8 @@ final class PeerJoinCommandTest extends ClusterTestBase {
                         data.toString(),
                         "FABRIC_HEALTH_FILE",
                         root.resolve("health").toString(),
-                        "FABRIC_ID_TOKEN_FILE",
-                        jwt.toString(),
+                        variable,
+                        credential,
                         "FABRIC_PIN",
                         cluster.keyring(manager).clusterPin(),
                         "FABRIC_MANAGER",
@@ -142,6 +149,31 @@ final class PeerJoinCommandTest extends ClusterTestBase {
         CapturedCliResult.assertExitCode(0, CapturedCliResult.executeIn(data, "peer", "leave", "--yes"));
         assertEquals(0, agent.waitFor());
         assertEquals(Optional.empty(), view(manager).node(new NodeName("web")));
+    }
+
+    @Test
+    void ephemeralPeerRejoinsWithItsTokenUntilThatIsUsedUp() throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        String token = manager.tokens()
+                .issue(
+                        Actor.system("test"),
+                        new RequestId("token"),
+                        CreateTokenRequest.builder().ephemeral().uses(2).build())
+                .toCompletableFuture()
+                .join()
+                .text();
+        Process agent = startAgent(manager, "FABRIC_TOKEN", token);
+        awaitOutput("Joined cluster");
+        var store = new LocalNodeStore(data);
+
+        TestCluster.submit(
+                manager, new RemoveNode(store.identity().node(), MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> Files.readString(log).matches("(?s).*Joining again.*Joined cluster.*"));
+
+        TestCluster.submit(
+                manager, new RemoveNode(store.identity().node(), MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
+        assertEquals(1, agent.waitFor());
     }
 
     @ParameterizedTest

@@ -2,11 +2,15 @@ package io.wgfabric.peer;
 
 import io.wgfabric.peer.internal.netstack.ConnectionInfo;
 import java.io.Closeable;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A TCP port of the overlay whose connections go to a server on this host. See {@link FabricPeer#expose(int)}.
@@ -20,6 +24,7 @@ public final class ExposedPort implements Closeable {
     private final ExposedPortRegistry registry;
     private final int port;
     private final SocketAddress serverAddress;
+    private volatile @Nullable Callable<?> rebinder;
 
     ExposedPort(ExposedPortRegistry registry, int port, SocketAddress serverAddress) {
         this.registry = registry;
@@ -38,6 +43,28 @@ public final class ExposedPort implements Closeable {
      */
     public SocketAddress serverAddress() {
         return serverAddress;
+    }
+
+    /**
+     * Sets the action that makes the server listen on {@link #serverAddress} again after its Unix socket was deleted, as
+     * by a cleanup of temporary files. It runs on a thread of the peer, and its result is ignored. Without an action, or
+     * if it throws, the peer {@linkplain FabricPeer#failure fails}, because no caller could reach the server.
+     */
+    public void onSocketDeleted(Callable<?> action) {
+        rebinder = Objects.requireNonNull(action);
+    }
+
+    void rebind() throws IOException {
+        String problem = "the socket " + serverAddress + " of port " + port + " was deleted";
+        Callable<?> action = rebinder;
+        if (action == null) {
+            throw new IOException(problem + "; restart the application, and see ExposedPort.onSocketDeleted");
+        }
+        try {
+            action.call();
+        } catch (Exception e) {
+            throw new IOException(problem + ", and its server cannot listen again: " + e, e);
+        }
     }
 
     /**

@@ -33,6 +33,7 @@ final class ExposedPortRegistry {
     /** The open ports, each with the action that releases it. */
     private final Map<ExposedPort, Runnable> ports = new ConcurrentHashMap<>();
 
+    private final Map<ExposedPort, SocketDirectory> directories = new ConcurrentHashMap<>();
     private final Set<String> socketPaths = ConcurrentHashMap.newKeySet();
 
     ExposedPortRegistry(UserspaceNode node) {
@@ -46,11 +47,14 @@ final class ExposedPortRegistry {
         try {
             int port = node.sockets().expose(local.getPort(), socket);
             socketPaths.add(socket.toString());
-            return add(port, UnixDomainSocketAddress.of(socket), () -> {
+            ExposedPort exposed = add(port, UnixDomainSocketAddress.of(socket), () -> {
+                directories.values().remove(directory);
                 socketPaths.remove(socket.toString());
                 node.sockets().stopListening(port);
                 directory.delete();
             });
+            directories.put(exposed, directory);
+            return exposed;
         } catch (IOException e) {
             directory.delete();
             throw e;
@@ -69,6 +73,22 @@ final class ExposedPortRegistry {
         var exposed = new ExposedPort(this, port, server);
         ports.put(exposed, release);
         return exposed;
+    }
+
+    /** Makes the servers whose sockets were deleted listen again, and throws if one cannot. */
+    void restoreSockets() throws IOException {
+        for (var entry : directories.entrySet()) {
+            if (entry.getValue().isDeleted()) {
+                restoreSocket(entry.getKey(), entry.getValue());
+            }
+        }
+    }
+
+    private synchronized void restoreSocket(ExposedPort port, SocketDirectory directory) throws IOException {
+        if (ports.containsKey(port)) {
+            directory.recreate();
+            port.rebind();
+        }
     }
 
     /** Compares the addresses as text, because Netty's native transports have their own type for them. */

@@ -9,6 +9,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.peer.internal.netstack.ConnectionInfo;
 import io.wgfabric.peer.internal.netstack.Deadline;
+import io.wgfabric.peer.internal.node.NodeSupervisor;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.peer.internal.proxy.OverlayProxySelector;
@@ -42,6 +43,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -62,6 +64,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the sockets from this object use the overlay, and they reach nothing else. WireGuard and TCP/IP run in a helper
  * process, which exits with the JVM. If the helper dies, its connections fail with an {@link IOException} and the peer
  * restarts it. Server sockets and UDP sockets keep their ports and continue.
+ *
+ * <p>If the managers remove an ephemeral node because it was offline, the peer joins again with its token or a new JWT. It
+ * then has a new ID, and can have another name and other addresses. Its connections fail, but its servers and announcements
+ * continue. A node that an operator has removed stays out; see {@link #failure}.
  *
  * <p>Thread-safe. A JVM can run several peers, but they cannot share a data directory.
  */
@@ -150,10 +156,15 @@ public final class FabricPeer implements Closeable {
 
     /** Returns the name by which other nodes reach this one. It can differ from the requested name. */
     public NodeName name() {
-        return node.isStarted() ? node.self().orElseThrow().name() : new NodeName("detached");
+        if (!node.isStarted()) {
+            return new NodeName("detached");
+        }
+        return node.self()
+                .map(self -> self.name())
+                .orElseGet(() -> node.agent().identity().name());
     }
 
-    /** Returns this node's overlay addresses. */
+    /** Returns this node's overlay addresses. Empty while it awaits approval after joining again. */
     public List<InetAddress> addresses() {
         return node.self().stream()
                 .flatMap(self -> self.addresses().stream())
@@ -179,9 +190,17 @@ public final class FabricPeer implements Closeable {
         return node.isStarted() ? node.agent().convergedRevision() : Revision.ZERO;
     }
 
-    /** Returns whether this peer was closed or removed from the cluster. Call {@link #close} after a removal too. */
+    /** Returns whether this peer was closed or has {@linkplain #failure failed}. Call {@link #close} after a failure too. */
     public boolean isClosed() {
         return node.netstack().closeReason().isPresent();
+    }
+
+    /**
+     * Returns a stage that completes with the reason if this peer stops for good, as when an operator removes its node, or
+     * its token is no longer valid when it must join again. Use it for a liveness check. {@link #close} does not complete it.
+     */
+    public CompletionStage<String> failure() {
+        return node.failure();
     }
 
     /**
@@ -210,11 +229,14 @@ public final class FabricPeer implements Closeable {
      * Opens a TCP connection to a node, a service, or a host behind a subnet router. The replicas of a service are tried
      * in random order: the next one as soon as one fails or has not answered for half a second. The first to answer wins.
      *
+     * <p>The connection is reset when the node is removed, or has been silent for a minute. A connection to a service is
+     * reset after 8 s of silence. An idle connection, or one whose server is only slow, stays open.
+     *
      * @throws UnknownHostException if {@link #resolve} fails
      * @throws java.net.ConnectException if nothing listens on the port
      * @throws java.net.NoRouteToHostException if the access policy denies the connection, the address is outside the
      *     overlay, or the tunnel is down
-     * @throws java.net.SocketTimeoutException after 30 s, if the node is offline
+     * @throws java.net.SocketTimeoutException after 30 s if the node is offline, or 10 s if no replica answers
      */
     public Socket connect(String host, int port) throws IOException {
         return socketFactory.createSocket(host, port);
@@ -501,7 +523,7 @@ public final class FabricPeer implements Closeable {
             this.dataDirectory = dataDirectory;
         }
 
-        /** Sets the join token. It is ignored, and may be null, once the data directory belongs to a node. */
+        /** Sets the join token. Once the data directory belongs to a node, it may be null, and serves only to join again. */
         public Builder token(@Nullable String joinToken) {
             token = joinToken;
             return this;
@@ -512,8 +534,7 @@ public final class FabricPeer implements Closeable {
          * #managers} and a join rule that accepts the JWT. The node is ephemeral, and each JWT admits only one.
          *
          * <p>If the node is removed because it was offline for too long, the peer joins again as soon as the file has
-         * an unused JWT. It then has a new ID, and can have another name and other addresses. Its connections fail, but
-         * server sockets and UDP sockets continue.
+         * an unused JWT. It waits up to an hour for one.
          */
         public Builder idTokenFile(Path file) {
             idTokenFile = Objects.requireNonNull(file);
@@ -582,7 +603,7 @@ public final class FabricPeer implements Closeable {
             var store = openStore();
             boolean mayHaveExpired =
                     store.hasJoined() && UserspaceSettings.load(store).ephemeral();
-            var retained = mayHaveExpired && idTokenFile != null ? RetainedSettings.read(store) : RetainedSettings.NONE;
+            var retained = mayHaveExpired ? RetainedSettings.read(store) : RetainedSettings.NONE;
             try {
                 return start(
                         store, mayHaveExpired ? MEMBERSHIP_TIMEOUT : Duration.ZERO, /* isRejoin= */ false, retained);
@@ -619,6 +640,7 @@ public final class FabricPeer implements Closeable {
                 // No later start can resume this node, so it leaves after a failed start too.
                 node.leaveOnClose();
             }
+            NodeSupervisor.Credential credential = null;
             try {
                 if (!store.hasJoined()) {
                     join(node, joinToken, isRejoin);
@@ -629,8 +651,9 @@ public final class FabricPeer implements Closeable {
                 awaitTunnel(node);
                 if (UserspaceSettings.load(store).ephemeral()) {
                     node.leaveOnClose();
-                    if (idTokenFile != null) {
-                        node.rejoinAfterOutage(idTokenFile, requestedName(), managers);
+                    if (idTokenFile != null || !joinToken.isEmpty()) {
+                        credential =
+                                new NodeSupervisor.Credential(joinToken, idTokenFile, pin, requestedName(), managers);
                     }
                 }
             } catch (IOException | RuntimeException e) {
@@ -638,6 +661,7 @@ public final class FabricPeer implements Closeable {
                 throw e;
             }
             var peer = new FabricPeer(node);
+            node.supervise(credential, peer.exposedPorts::restoreSockets);
             RUNNING.add(peer);
             return peer;
         }

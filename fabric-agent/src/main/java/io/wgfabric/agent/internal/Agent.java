@@ -35,7 +35,6 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
@@ -261,8 +260,23 @@ public final class Agent implements AgentLauncher.RunningAgent {
         return Optional.ofNullable(receiver.removalReason());
     }
 
+    /** Returns whether the node has been removed, even if {@link #awaitRemoval} still waits for the cleanup. */
+    public boolean isRemoved() {
+        return receiver.removalReason() != null;
+    }
+
     /**
-     * Returns a client with which a workload can join again, once {@link #awaitRemoval} has returned. Empty unless the
+     * Removes this node from the cluster over the open connection, which needs none of its files.
+     *
+     * @throws ControlPlaneException if no manager responds, or the node is quarantined or already removed
+     */
+    public void leave() {
+        client.preferringStreamManager().call("DELETE", "/v1/nodes/" + identity.node(), null, Void.class);
+        receiver.markRemoved("left", /* allowsRejoin= */ false);
+    }
+
+    /**
+     * Returns a client with which an ephemeral peer can join again, once {@link #awaitRemoval} has returned. Empty unless the
      * node was removed because it was offline: a node that has left, or that an operator has removed, stays out.
      */
     public Optional<EnrollmentClient> rejoinClient() {
@@ -270,7 +284,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
     }
 
     /**
-     * Declares that the caller can join again by itself, as a workload can. The agent then gives up its node if a
+     * Declares that the caller can join again by itself, as an ephemeral peer can. The agent then gives up its node if a
      * restored cluster has no record of it. Any other node waits, because a later backup may contain it.
      */
     public void setReplaceable() {
@@ -350,7 +364,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         String reason = receiver.removalReason();
         if (reason != null && !closed) {
             LOGGER.log(Level.WARNING, "Node was removed from the cluster; deleting its interfaces: {0}", reason);
-            if (NetmapStreamClient.isRemovalAfterOutage(reason)) {
+            if (receiver.mayRejoin()) {
                 prepareRejoin();
             }
             loop.tearDown();
@@ -364,7 +378,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         loop.release();
     }
 
-    /** Keeps the current settings, CAs and managers, which may have changed since the workload was configured. */
+    /** Keeps the current settings, CAs and managers, which may have changed since the peer was configured. */
     private void prepareRejoin() {
         try {
             retainedSettings = RetainedSettings.read(store);

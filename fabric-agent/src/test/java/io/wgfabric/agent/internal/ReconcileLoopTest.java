@@ -416,7 +416,7 @@ class ReconcileLoopTest {
 
         @Override
         public Announcements announcements() {
-            return Announcements.inMemory();
+            return new Announcements(List.of(), services -> {});
         }
 
         @Override

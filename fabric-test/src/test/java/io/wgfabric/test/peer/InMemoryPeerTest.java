@@ -28,24 +28,13 @@ final class InMemoryPeerTest extends ClusterTestBase {
         return token.ephemeral(Duration.ofHours(1));
     }
 
-    /** Finds the peer's directory through its helper, because other processes may have such directories too. */
-    private static Path temporaryDirectory() {
-        return ProcessHandle.current()
-                .children()
-                .flatMap(helper -> helper.info().arguments().stream())
-                .map(arguments -> Path.of(arguments[0], "..").normalize())
-                .filter(path -> String.valueOf(path.getFileName()).startsWith("wgf-"))
-                .findAny()
-                .orElseThrow();
-    }
-
     @Test
     void followsTheClusterWithoutWritingAFileAndLeavesNothingBehind() throws IOException {
         FabricPeer web = fabric.addPeer(inMemory(InMemoryPeerTest::ephemeral));
         Connection.assertConnects(web, db);
         Connection.assertConnects(fabric.addPeer("later"), web);
 
-        Path directory = temporaryDirectory();
+        Path directory = ProcessResources.temporaryDirectory();
         assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)));
         try (Stream<Path> files = Files.walk(directory)) {
             assertEquals(

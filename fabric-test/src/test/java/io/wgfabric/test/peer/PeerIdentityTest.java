@@ -16,11 +16,9 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.EnrollmentService;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
@@ -30,8 +28,6 @@ import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
 import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
-import io.wgfabric.core.internal.service.CoreServices;
-import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
@@ -48,7 +44,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import org.jose4j.jwk.EcJwkGenerator;
 import org.jose4j.jwk.EllipticCurveJsonWebKey;
 import org.jose4j.jwk.JsonWebKeySet;
@@ -88,23 +83,6 @@ final class PeerIdentityTest extends ClusterTestBase {
         jws.setKey(key.getPrivateKey());
         jws.setPayload(claims.toJson());
         AtomicFiles.writePublic(jwt, jws.getCompactSerialization() + "\n");
-    }
-
-    private CoreServices manager() {
-        return InProcessTransport.contextOf(fabric.manager()).api();
-    }
-
-    private void submit(Actor actor, Command command) {
-        manager()
-                .fabric()
-                .submit(actor, new RequestId(UUID.randomUUID().toString()), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
-    }
-
-    private void submit(Command command) {
-        submit(Actor.system("test"), command);
     }
 
     private void setRule(@Nullable String keys) {

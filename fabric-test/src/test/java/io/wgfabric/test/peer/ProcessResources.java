@@ -1,5 +1,6 @@
 package io.wgfabric.test.peer;
 
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -44,6 +45,22 @@ final class ProcessResources {
                 .filter(child -> child.info().commandLine().orElse("").contains(data + "/netstack-"))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** Finds the directory of an in-memory peer through its helper, because other processes may have such directories too. */
+    static Path temporaryDirectory() {
+        return ProcessHandle.current()
+                .children()
+                .flatMap(helper -> helper.info().arguments().stream())
+                .map(arguments -> Path.of(arguments[0], "..").normalize())
+                .filter(path -> String.valueOf(path.getFileName()).startsWith("wgf-"))
+                .findAny()
+                .orElseThrow();
+    }
+
+    /** Renames a directory first, so that its peer cannot create files while it is being deleted. */
+    static void deleteAtOnce(Path directory) throws IOException {
+        AtomicFiles.deleteRecursively(Files.move(directory, Path.of(directory + ".deleted")));
     }
 
     static List<Path> helperDirectories(Path data) throws IOException {

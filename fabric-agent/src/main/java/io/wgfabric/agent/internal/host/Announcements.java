@@ -21,11 +21,6 @@ public final class Announcements {
         this.store = store;
     }
 
-    /** Returns announcements that end with this process. */
-    public static Announcements inMemory() {
-        return new Announcements(List.of(), services -> {});
-    }
-
     public List<NodeName> services() {
         return services;
     }

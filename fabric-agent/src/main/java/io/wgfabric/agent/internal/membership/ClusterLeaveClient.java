@@ -56,7 +56,9 @@ public final class ClusterLeaveClient {
         try (ControlPlaneClient client = NodeClientFactory.of(store)) {
             client.call("DELETE", "/v1/nodes/" + node, null, Void.class);
         } catch (ControlPlaneException e) {
-            boolean alreadyRemoved = e.is(ProblemType.NODE_REMOVED) || e.is(ProblemType.NODE_UNKNOWN);
+            boolean alreadyRemoved = e.is(ProblemType.NODE_REMOVED)
+                    || e.is(ProblemType.NODE_TIMED_OUT)
+                    || e.is(ProblemType.NODE_UNKNOWN);
             if (!alreadyRemoved) {
                 throw e;
             }

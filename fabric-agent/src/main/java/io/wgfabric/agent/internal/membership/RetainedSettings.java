@@ -14,7 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** A copy of the local settings of a workload, which outlives its data directory until it joins again. Immutable. */
+/** A copy of the local settings of an ephemeral peer, which outlives its data directory until it joins again. Immutable. */
 public final class RetainedSettings {
     public static final RetainedSettings NONE = new RetainedSettings(Map.of());
 

@@ -38,6 +38,7 @@ public final class NetmapReceiver implements AutoCloseable {
 
     private volatile @Nullable Netmap netmap;
     private volatile @Nullable String removalReason;
+    private volatile boolean mayRejoin;
     private volatile @Nullable Exclusion exclusion;
     private volatile boolean awaitingApproval;
     private volatile boolean replaceable;
@@ -156,6 +157,20 @@ public final class NetmapReceiver implements AutoCloseable {
         return removalReason;
     }
 
+    /** Returns whether this node was removed without anyone having decided that it must stay out. */
+    public boolean mayRejoin() {
+        return mayRejoin;
+    }
+
+    /** Ends this node's membership. Only the first call has an effect. */
+    public synchronized void markRemoved(String reason, boolean allowsRejoin) {
+        if (removalReason == null) {
+            mayRejoin = allowsRejoin;
+            removalReason = reason;
+            onChange.run();
+        }
+    }
+
     /** Returns why the current netmap is only in memory, or null if it is stored. */
     public @Nullable String storageError() {
         return netmapStore.storageError();
@@ -245,8 +260,7 @@ public final class NetmapReceiver implements AutoCloseable {
         public void onRejected(String slug, String message, StateVersion asOf) {
             if (slug.equals(ProblemType.NODE_UNRECOGNIZED.slug())) {
                 if (replaceable && asOf.epoch() > netmapStore.latestVersion().epoch()) {
-                    removalReason = NetmapStreamClient.LOST_IN_RESTORE;
-                    onChange.run();
+                    markRemoved(NetmapStreamClient.LOST_IN_RESTORE, /* allowsRejoin= */ true);
                 }
                 return;
             }
@@ -255,9 +269,9 @@ public final class NetmapReceiver implements AutoCloseable {
                         Level.INFO, "Ignoring an error from a manager whose cluster state is outdated: {0}", message);
                 return;
             }
-            if (slug.equals(ProblemType.NODE_REMOVED.slug())) {
-                removalReason = NetmapStreamClient.exclusionReason(message);
-                onChange.run();
+            boolean hasTimedOut = slug.equals(ProblemType.NODE_TIMED_OUT.slug());
+            if (hasTimedOut || slug.equals(ProblemType.NODE_REMOVED.slug())) {
+                markRemoved(NetmapStreamClient.exclusionReason(message), /* allowsRejoin= */ hasTimedOut);
             } else if (slug.equals(ProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();
             } else {

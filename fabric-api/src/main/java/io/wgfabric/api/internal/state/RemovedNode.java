@@ -3,8 +3,10 @@ package io.wgfabric.api.internal.state;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.MessageCode;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,13 @@ public record RemovedNode(
     /** Returns the reason as text. */
     public String cause() {
         return reason.toString();
+    }
+
+    /** Returns whether a peer was removed only because it was offline. An operator's reason never has these codes. */
+    public boolean hasTimedOut() {
+        return !node.isManager()
+                && Stream.of(MessageCode.EPHEMERAL_NODE_OFFLINE, MessageCode.EPHEMERAL_NODE_REPLACED)
+                        .anyMatch(code -> code.code().equals(reason.code()));
     }
 
     public NodeId id() {

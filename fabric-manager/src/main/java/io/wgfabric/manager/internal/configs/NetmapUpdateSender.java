@@ -5,7 +5,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.StateReplica;
@@ -382,10 +381,9 @@ public final class NetmapUpdateSender implements AutoCloseable {
         pendingStreams.remove(stream);
         if (node.filter(Node::isActive).isEmpty()) {
             String reason = node.map(n -> n.state().text() + ": " + n.status().cause())
-                    .orElseGet(() -> "removed: "
-                            + view.removedNode(stream.node())
-                                    .map(RemovedNode::cause)
-                                    .orElse("no longer a cluster member"));
+                    .or(() -> view.removedNode(stream.node())
+                            .map(removed -> (removed.hasTimedOut() ? "timed-out: " : "removed: ") + removed.cause()))
+                    .orElse("removed: no longer a cluster member");
             stream.finish(
                     encode(new NodeExcludedMessage(reason, view.stateVersion().epoch(), view.revision())));
         }

@@ -224,9 +224,8 @@ public final class AuthFilter {
             return new ApiCallerIdentity.UnrecognizedNode(identity.node(), view.stateVersion(), remoteAddress);
         }
         if (node == null) {
-            String cause =
-                    view.removedNode(identity.node()).map(RemovedNode::cause).orElse(null);
-            return new ApiCallerIdentity.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
+            RemovedNode tombstone = view.removedNode(identity.node()).orElse(null);
+            return new ApiCallerIdentity.RemovedMember(identity.node(), tombstone, view.stateVersion(), remoteAddress);
         }
         if (node.role() != identity.role()) {
             throw new CertificateException(

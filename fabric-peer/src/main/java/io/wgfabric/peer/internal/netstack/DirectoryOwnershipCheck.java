@@ -16,7 +16,7 @@ import java.util.Set;
  * Checks that no other user can replace the contents of a directory, as OpenSSH does for its files. Such a user could
  * substitute the helper or its socket, and so run code as this user or obtain the node's keys.
  */
-final class DirectoryOwnershipCheck {
+public final class DirectoryOwnershipCheck {
     private static final int STICKY = 01000;
     private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
 
@@ -28,7 +28,7 @@ final class DirectoryOwnershipCheck {
      * @return the path without symbolic links, which another user might control
      * @throws IOException if one of them belongs to a user other than this one or root, or if other users can write to it
      */
-    static Path require(Path directory) throws IOException {
+    public static Path require(Path directory) throws IOException {
         Path real = directory.toRealPath();
         if (!real.getFileSystem().supportedFileAttributeViews().contains("unix")) {
             return real;

@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -129,8 +130,22 @@ final class HelperProcess {
         return poller.connect(directory.socket());
     }
 
+    /** @param isRepeated whether the helper is to expect another pulse */
+    void sendPulse(boolean isRepeated) {
+        try {
+            process.getOutputStream().write(isRepeated ? 1 : 0);
+            process.getOutputStream().flush();
+        } catch (IOException e) {
+            LOGGER.log(Level.TRACE, "The network helper has exited", e);
+        }
+    }
+
     void closeChannels() {
         poller.closeChannels();
+    }
+
+    boolean hasLostSocket() {
+        return Files.notExists(directory.socket());
     }
 
     boolean isAlive() {

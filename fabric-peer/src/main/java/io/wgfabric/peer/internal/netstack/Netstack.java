@@ -2,6 +2,7 @@ package io.wgfabric.peer.internal.netstack;
 
 import io.wgfabric.agent.internal.flows.FlowRecorder;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
+import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -26,6 +27,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -40,6 +45,9 @@ public final class Netstack implements Closeable {
     private static final Duration MIN_START_INTERVAL = Duration.ofSeconds(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
+    /** When no replica answers, a client gains more from resolving the service again than from waiting. */
+    private static final Duration SERVICE_CONNECT_TIMEOUT = Duration.ofSeconds(10);
+
     /**
      * The counters of the current helper process.
      *
@@ -52,6 +60,15 @@ public final class Netstack implements Closeable {
 
     /** @param protocol {@code tcp}, {@code udp} or {@code icmp} */
     public record DeniedFlow(String protocol, Address remote, int port, boolean outbound) {}
+
+    /**
+     * The addresses of a host.
+     *
+     * @param addresses at least one, in order of preference
+     * @param isService whether they belong to replicas. A connection to one is reset after 8 s of silence instead of a
+     *     minute, because its client can turn to another.
+     */
+    public record Host(List<InetAddress> addresses, boolean isService) {}
 
     /** An established TCP connection. */
     public record Connection(HelperChannel channel, ConnectionInfo info) {
@@ -70,13 +87,15 @@ public final class Netstack implements Closeable {
             @Nullable NetstackConfig config,
             long sequence,
             boolean unframed,
+            boolean replica,
+            @Nullable Set<Address> departed,
             @Nullable Drain drain) {
         Request(String op) {
             this(op, 0, null);
         }
 
         Request(String op, int port, @Nullable Endpoint remote) {
-            this(op, 0, port, remote, null, 0, false, null);
+            this(op, 0, port, remote, null, 0, false, false, null, null);
         }
     }
 
@@ -89,10 +108,13 @@ public final class Netstack implements Closeable {
     private final Path dataDirectory;
     private final @Nullable Path executable;
     private final Map<SocketChannel, ConnectionInfo> detached = Collections.synchronizedMap(new WeakHashMap<>());
+    private final ScheduledExecutorService pulseSender =
+            Executors.newSingleThreadScheduledExecutor(task -> DaemonThreads.create(task, "fabric-netstack-pulse"));
     private volatile HelperProcess helper;
     private volatile NetstackConfig config = NetstackConfig.EMPTY;
     private volatile Runnable exitListener = () -> {};
     private volatile @Nullable String closeReason;
+    private @Nullable Future<?> pulses;
     private long sequence;
     private Deadline nextStart = Deadline.after(Duration.ZERO);
 
@@ -122,6 +144,7 @@ public final class Netstack implements Closeable {
 
     /** Replaces a helper that has exited, and returns whether it did. The new one has no interfaces. */
     public synchronized boolean restartIfExited() throws IOException {
+        stopIfUnreachable();
         if (helper.isAlive()) {
             return false;
         }
@@ -134,6 +157,15 @@ public final class Netstack implements Closeable {
         helper = startHelper();
         sendConfig();
         return true;
+    }
+
+    /** Stops a helper whose socket was deleted, so that the agent replaces it. */
+    public void stopIfUnreachable() {
+        HelperProcess current = helper;
+        if (current.isAlive() && current.hasLostSocket()) {
+            LOGGER.log(Level.WARNING, "The socket of the network helper was deleted; stopping the helper");
+            current.kill();
+        }
     }
 
     public NetstackConfig config() {
@@ -151,7 +183,7 @@ public final class Netstack implements Closeable {
 
     private void sendConfig() {
         try {
-            var unused = call(new Request("configure", 0, 0, null, config, ++sequence, false, null));
+            var unused = call(new Request("configure", 0, 0, null, config, ++sequence, false, false, null, null));
         } catch (IOException e) {
             LOGGER.log(Level.WARNING, "Cannot configure the network helper: {0}", e.getMessage());
             helper.kill();
@@ -161,7 +193,8 @@ public final class Netstack implements Closeable {
     /** Executes a UAPI request on a WireGuard interface, and zeroes it. The caller must zero the response. */
     public byte[] uapi(int slot, byte[] request) throws IOException {
         try {
-            return call(new Request("uapi", slot, 0, null, null, 0, false, null), ByteBuffer.wrap(request));
+            return call(
+                    new Request("uapi", slot, 0, null, null, 0, false, false, null, null), ByteBuffer.wrap(request));
         } finally {
             Arrays.fill(request, (byte) 0);
         }
@@ -211,21 +244,21 @@ public final class Netstack implements Closeable {
     }
 
     /**
-     * Opens a TCP connection to whichever of some addresses accepts first; see {@link ConnectionRace}.
+     * Opens a TCP connection to whichever address of a host accepts first; see {@link ConnectionRace}.
      *
      * @param unframed whether the caller will {@link #detach} the connection
      * @param onWait receives a channel, which another thread may close to cancel all attempts
      * @throws java.net.ConnectException if the connection is refused
      * @throws NoRouteToHostException if there is no route, or the access policy denies the connection
      */
-    public Connection connect(
-            List<InetAddress> addresses, int port, boolean unframed, Deadline deadline, Consumer<HelperChannel> onWait)
+    public Connection connect(Host host, int port, boolean unframed, Deadline deadline, Consumer<HelperChannel> onWait)
             throws IOException {
         ConnectionRace.Dialer dialer = remote -> {
             requireRouteTo(remote.address());
-            return open(helper, new Request("connect", 0, 0, remote, null, 0, unframed, null));
+            return open(helper, new Request("connect", 0, 0, remote, null, 0, unframed, host.isService(), null, null));
         };
-        return new ConnectionRace(dialer, addresses, port).run(deadline, onWait);
+        return new ConnectionRace(dialer, host.addresses(), port)
+                .run(host.isService() ? deadline.within(SERVICE_CONNECT_TIMEOUT) : deadline, onWait);
     }
 
     /** Turns an unframed connection into a plain channel, which is closed with the other sockets. */
@@ -259,7 +292,7 @@ public final class Netstack implements Closeable {
     private void awaitDelivery(@Nullable Set<Integer> ports, Duration timeout) {
         var drain = new Drain(ports, System.currentTimeMillis() + timeout.toMillis());
         try {
-            var unused = call(new Request("drain", 0, 0, null, null, 0, false, drain));
+            var unused = call(new Request("drain", 0, 0, null, null, 0, false, false, null, drain));
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "Cannot wait for unsent data: {0}", e.getMessage());
         }
@@ -271,6 +304,32 @@ public final class Netstack implements Closeable {
             var unused = call(new Request("reset", localPort, Endpoint.of(remote)));
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "Cannot reset a connection: {0}", e.getMessage());
+        }
+    }
+
+    /** Resets the TCP connections that wait for addresses whose node is gone. Complete data can still be read. */
+    public void resetDeparted(Set<Address> addresses) {
+        try {
+            var unused = call(new Request("departed", 0, 0, null, null, 0, false, false, addresses, null));
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Cannot reset the connections to removed nodes: {0}", e.getMessage());
+        }
+    }
+
+    /**
+     * Sets whether the helper falls silent when this JVM is frozen for 3 s. The clients of a replica then time out, even
+     * while no manager can tell them of the failure.
+     */
+    public synchronized void setReplica(boolean isReplica) {
+        if (closeReason != null || isReplica == (pulses != null)) {
+            return;
+        }
+        if (pulses == null) {
+            pulses = pulseSender.scheduleWithFixedDelay(() -> helper.sendPulse(true), 0, 1, TimeUnit.SECONDS);
+        } else {
+            pulses.cancel(false);
+            pulses = null;
+            pulseSender.execute(() -> helper.sendPulse(false));
         }
     }
 
@@ -382,6 +441,7 @@ public final class Netstack implements Closeable {
     @Override
     public synchronized void close() {
         closeSockets("The peer is closed");
+        pulseSender.shutdownNow();
         helper.kill();
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /** A directory for one Unix socket. Only this user can enter it, so no other user can connect to the socket. */
 public record SocketDirectory(Path path) {
@@ -38,6 +39,18 @@ public record SocketDirectory(Path path) {
                 }
             }
         }
+    }
+
+    public boolean isDeleted() {
+        return Files.notExists(path);
+    }
+
+    /** Creates this directory again. Fails if it exists, because another user may have created it in the meantime. */
+    public void recreate() throws IOException {
+        Path parent = DirectoryOwnershipCheck.require(Objects.requireNonNull(path.getParent()));
+        Path created = Files.createTempDirectory(parent, PREFIX);
+        AtomicFiles.restrictAclToOwner(created);
+        Files.move(created, path);
     }
 
     public Path socket() {

@@ -21,8 +21,13 @@ final class AddressOwners {
 
     private @Nullable Netmap current;
 
-    /** Call this before WireGuard learns of the netmap's members. */
-    synchronized void beforeApply(Netmap netmap, Instant now) {
+    /**
+     * Call this before WireGuard learns of the netmap's members.
+     *
+     * @return the addresses that have lost their node. One that a spoke no longer sees may still be behind its hub.
+     */
+    synchronized Set<Address> beforeApply(Netmap netmap, Instant now) {
+        Set<Address> departed = new HashSet<>();
         boolean hadHiddenNodes = current != null && current.spoke() != null;
         Map<Address, Owner> previous = new HashMap<>(owners);
         current = netmap;
@@ -35,9 +40,16 @@ final class AddressOwners {
                 if (!isSame && (old != null || hadHiddenNodes)) {
                     changing.add(address);
                 }
+                if (!isSame && old != null) {
+                    departed.add(address);
+                }
             }
         }
         changing.addAll(previous.keySet());
+        if (netmap.spoke() == null) {
+            departed.addAll(previous.keySet());
+        }
+        return departed;
     }
 
     /** Call this once WireGuard knows only the netmap's members. */

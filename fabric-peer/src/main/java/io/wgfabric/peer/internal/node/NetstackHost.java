@@ -27,15 +27,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the agent's host configuration to the userspace stack. It changes nothing on the real host. */
 final class NetstackHost implements HostNetwork {
+    static final String REMOVED = "This node was removed from the cluster";
 
     private final Netstack netstack;
     private final HostSettingsStore settings;
     private final AddressOwners owners = new AddressOwners();
-    private final Announcements announcements = Announcements.inMemory();
+    private final Announcements announcements;
     private volatile RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
     private volatile @Nullable Netmap applied;
     private volatile boolean staysOpen;
@@ -44,13 +46,17 @@ final class NetstackHost implements HostNetwork {
     NetstackHost(Netstack netstack, HostSettingsStore settings) {
         this.netstack = netstack;
         this.settings = settings;
+        announcements = new Announcements(List.of(), services -> netstack.setReplica(!services.isEmpty()));
     }
 
     @Override
     public PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) throws IOException {
         if (!netmap.equals(filtered)) {
             netstack.update(config -> config.withAccess(NetstackAccessFactory.of(netmap, self)));
-            owners.beforeApply(netmap, Instant.now());
+            Set<Address> departed = owners.beforeApply(netmap, Instant.now());
+            if (!departed.isEmpty()) {
+                netstack.resetDeparted(departed);
+            }
             filtered = netmap;
         }
         return new PacketFilterStatus("", false, List.of(), declinedRoutes());
@@ -114,7 +120,7 @@ final class NetstackHost implements HostNetwork {
     public boolean ping(Address address) {
         try {
             netstack.connect(
-                            List.of(address.toInetAddress()),
+                            new Netstack.Host(List.of(address.toInetAddress()), /* isService= */ false),
                             ClusterServices.ECHO_PORT,
                             /* unframed= */ false,
                             Deadline.after(PingProber.TIMEOUT),
@@ -168,17 +174,17 @@ final class NetstackHost implements HostNetwork {
         if (staysOpen) {
             netstack.dropConnections();
         } else {
-            closeAfterRemoval();
+            close(REMOVED);
         }
     }
 
-    /** Makes the stack outlast the removal of its node, until {@link #closeAfterRemoval}. Thread-safe. */
+    /** Makes the stack outlast the removal of its node, until {@link #close}. Thread-safe. */
     void keepOpen() {
         staysOpen = true;
     }
 
-    void closeAfterRemoval() {
-        netstack.closeSockets("This node was removed from the cluster");
+    void close(String reason) {
+        netstack.closeSockets(reason);
         netstack.close();
     }
 

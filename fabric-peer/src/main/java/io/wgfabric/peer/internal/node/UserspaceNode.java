@@ -13,6 +13,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.peer.internal.netstack.DirectoryOwnershipCheck;
 import io.wgfabric.peer.internal.netstack.Netstack;
 import io.wgfabric.peer.internal.netstack.NetstackConfig;
 import io.wgfabric.peer.internal.socket.OverlaySockets;
@@ -20,7 +21,6 @@ import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
@@ -44,6 +44,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,6 @@ public final class UserspaceNode implements Closeable {
     private static final long INTERRUPT_INTERVAL_MILLIS = 100;
 
     private final LocalNodeStore store;
-    private final DirectoryLock lock;
     private final Netstack netstack;
     private final PortReservations reservations;
     private final WireGuardPorts ports;
@@ -69,8 +70,10 @@ public final class UserspaceNode implements Closeable {
             new CallerCache(address -> agent().fetchCaller(address), InstantSource.system());
     private final CallerResolver callers;
     private final LocalApiServer localApi;
+    private final CompletableFuture<String> failure = new CompletableFuture<>();
+    private volatile DirectoryLock lock;
     private volatile @Nullable Agent agent;
-    private @Nullable Thread rejoiner;
+    private @Nullable Thread supervisor;
     private boolean leavesOnClose;
     private boolean closed;
 
@@ -88,7 +91,7 @@ public final class UserspaceNode implements Closeable {
         backend = new NetstackBackend(netstack, reservations);
         host = new NetstackHost(netstack, new HostSettingsStore(store));
         callers = new CallerResolver(host.owners(), callerCache);
-        sockets = new OverlaySockets(netstack, this::resolve);
+        sockets = new OverlaySockets(netstack, this::resolveHost);
         localApi = new LocalApiServer(store.apiSocket());
     }
 
@@ -105,10 +108,7 @@ public final class UserspaceNode implements Closeable {
             throw new IOException("data directory " + store.directory()
                     + " belongs to a node that is not a userspace peer; choose another directory");
         }
-        AtomicFiles.createDirectory(store.directory());
-        DirectoryLock lock = DirectoryLock.tryAcquire(store.directory())
-                .orElseThrow(() -> new IOException("data directory " + store.directory()
-                        + " is in use; stop the other node, or choose another directory"));
+        DirectoryLock lock = lock(store);
         var reservations = new PortReservations();
         try {
             var ports = new WireGuardPorts(
@@ -123,6 +123,13 @@ public final class UserspaceNode implements Closeable {
             discardIfInMemory(store);
             throw e;
         }
+    }
+
+    private static DirectoryLock lock(LocalNodeStore store) throws IOException {
+        AtomicFiles.createDirectory(store.directory());
+        return DirectoryLock.tryAcquire(store.directory())
+                .orElseThrow(() -> new IOException("data directory " + store.directory()
+                        + " is in use; stop the other node, or choose another directory"));
     }
 
     /**
@@ -160,46 +167,46 @@ public final class UserspaceNode implements Closeable {
         AgentApi.register(localApi, agent(), store, this::tunnel);
     }
 
-    /** Makes a started workload join again whenever its node is removed after an outage. Bound ports stay open. */
-    public synchronized void rejoinAfterOutage(Path idTokenFile, NodeName name, List<String> managers) {
+    /**
+     * Starts a {@link NodeSupervisor} for this started node.
+     *
+     * @param credential null if the node is not to join again
+     */
+    public synchronized void supervise(
+            NodeSupervisor.@Nullable Credential credential, NodeSupervisor.ServerSockets servers) {
+        supervisor = DaemonThreads.create(new NodeSupervisor(this, store, credential, servers), "fabric-supervisor");
         host.keepOpen();
-        rejoiner = DaemonThreads.create(() -> rejoinUntilClosed(idTokenFile, name, managers), "fabric-rejoin");
-        rejoiner.start();
+        // The agent may already have closed the stack.
+        netstack.closeReason().ifPresentOrElse(failure::complete, supervisor::start);
     }
 
-    private boolean awaitRejoin() throws InterruptedException {
-        agent().setReplaceable();
-        return agent().awaitRemoval().isPresent()
-                && agent().rejoinClient().isPresent()
-                && netstack.closeReason().isEmpty();
-    }
-
-    private void rejoinUntilClosed(Path idTokenFile, NodeName name, List<String> managers) {
-        try {
-            while (awaitRejoin()) {
-                EnrollmentClient client = agent().rejoinClient().orElseThrow().preferring(managers);
-                localApi.close();
-                agent().close();
-                var unused = client.joinWorkload(
-                        idTokenFile,
-                        /* isRejoin= */ true,
-                        EnrollmentClient.NO_TIMEOUT,
-                        message -> LOGGER.log(Level.WARNING, message),
-                        token -> join(token, name, null, managers, null));
-                agent().retainedSettings().restore(store);
-                start(managers);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException e) {
-            LOGGER.log(
-                    Thread.currentThread().isInterrupted() ? Level.DEBUG : Level.ERROR,
-                    "Cannot join the cluster again",
-                    e);
+    /** Creates the data directory again if it was deleted, with its lock and the local API. */
+    void restoreDirectory() throws IOException {
+        if (Files.notExists(store.directory().resolve(DirectoryLock.FILE_NAME))) {
+            LOGGER.log(Level.WARNING, "The directory {0} was deleted; creating it again", store.directory());
+            AtomicFiles.createDirectory(store.directory());
+            // In a shared temporary directory, another user may have taken the name in the meantime.
+            var unused = DirectoryOwnershipCheck.require(store.directory());
+            lock.close();
+            lock = lock(store);
+            localApi.close();
+            localApi.start();
         }
+    }
+
+    /** Closes all sockets for good, unless they are closed. */
+    void fail(String reason) {
         if (netstack.closeReason().isEmpty()) {
-            host.closeAfterRemoval();
+            LOGGER.log(Level.ERROR, reason);
+            host.close(reason);
+            // On another thread, because a listener may call close(), which waits for the supervisor.
+            var unused = failure.completeAsync(() -> reason);
         }
+    }
+
+    /** Returns a stage that completes with the reason if a supervised node stops without having been closed. */
+    public CompletionStage<String> failure() {
+        return failure.minimalCompletionStage();
     }
 
     /** Waits even if this thread is interrupted, because a join in progress could otherwise start another agent. */
@@ -265,9 +272,29 @@ public final class UserspaceNode implements Closeable {
         if (literal != null) {
             return List.of(InetAddress.getByAddress(literal));
         }
-        Netmap netmap = host.names()
-                .orElseThrow(() -> new UnknownHostException(name + ": this node has not received its configuration"));
-        return resolver.resolve(name, netmap, self().orElseThrow().addresses(), host.exitDns());
+        Netmap netmap = host.names().orElse(null);
+        Member self = self().orElse(null);
+        if (netmap == null || self == null) {
+            throw new UnknownHostException(name + ": this node has not received its configuration");
+        }
+        return resolver.resolve(name, netmap, self.addresses(), host.exitDns());
+    }
+
+    /** A service is also recognized by its several addresses, because it can have an alias, or be hidden from a spoke. */
+    private Netstack.Host resolveHost(String name) throws UnknownHostException {
+        List<InetAddress> addresses = resolve(name);
+        Netmap netmap = host.names().orElse(null);
+        if (netmap == null || !resolver.isClusterName(name, netmap)) {
+            return new Netstack.Host(addresses, /* isService= */ false);
+        }
+        String label = name.split("\\.", 2)[0];
+        boolean isListed = netmap.members().stream()
+                .flatMap(member -> member.services().stream())
+                .anyMatch(service -> service.text().equalsIgnoreCase(label));
+        long sameFamily = addresses.stream()
+                .filter(addresses.get(0).getClass()::isInstance)
+                .count();
+        return new Netstack.Host(addresses, isListed || sameFamily > 1);
     }
 
     /**
@@ -315,11 +342,12 @@ public final class UserspaceNode implements Closeable {
             return;
         }
         closed = true;
-        try (lock;
+        // Relayed connections need the agent to deliver their last data.
+        netstack.closeSockets("The peer is closed");
+        Optional.ofNullable(supervisor).ifPresent(UserspaceNode::stop);
+        DirectoryLock held = lock;
+        try (held;
                 reservations) {
-            // Relayed connections need the agent to deliver their last data.
-            netstack.closeSockets("The peer is closed");
-            Optional.ofNullable(rejoiner).ifPresent(UserspaceNode::stop);
             localApi.close();
             callerCache.close();
             Optional.ofNullable(agent).ifPresent(Agent::close);

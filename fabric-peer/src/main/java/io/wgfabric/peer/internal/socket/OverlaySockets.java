@@ -29,8 +29,8 @@ public final class OverlaySockets {
     static final InetAddress WILDCARD = new InetSocketAddress(0).getAddress();
 
     public interface Resolver {
-        /** Returns at least one address for a host name or an address literal. */
-        List<InetAddress> resolve(String host) throws UnknownHostException;
+        /** Resolves a host name or an address literal. */
+        Netstack.Host resolve(String host) throws UnknownHostException;
     }
 
     private final Netstack netstack;
@@ -108,16 +108,19 @@ public final class OverlaySockets {
      * another machine, so its address is kept only if the cluster agrees. The others of its family follow, because
      * they may be replicas of a service.
      */
-    List<InetAddress> resolve(InetSocketAddress destination) throws IOException {
+    Netstack.Host resolve(InetSocketAddress destination) throws IOException {
         netstack.requireOpen();
-        List<InetAddress> addresses = resolver.resolve(destination.getHostString());
+        Netstack.Host host = resolver.resolve(destination.getHostString());
+        List<InetAddress> addresses = host.addresses();
         InetAddress chosen = destination.getAddress();
         if (chosen == null || !addresses.contains(chosen)) {
-            return addresses;
+            return host;
         }
-        return Stream.concat(Stream.of(chosen), addresses.stream().filter(chosen.getClass()::isInstance))
+        List<InetAddress> ordered = Stream.concat(
+                        Stream.of(chosen), addresses.stream().filter(chosen.getClass()::isInstance))
                 .distinct()
                 .toList();
+        return new Netstack.Host(ordered, host.isService());
     }
 
     void requireBindable(InetAddress address) throws SocketException {

@@ -51,6 +51,7 @@ final class OverlayEndpoint extends NioEndpoint {
     private boolean alsoOnHost;
     private volatile @Nullable ExposedPort exposed;
     private volatile @Nullable Selector listeners;
+    private @Nullable ServerSocketChannel overlayServer;
     private volatile boolean draining;
 
     void attach(FabricPeer peer, boolean alsoOnHost) {
@@ -81,10 +82,26 @@ final class OverlayEndpoint extends NioEndpoint {
             register((ServerSocketChannel) getServerSocket());
         }
         exposed = requireNonNull(peer).expose(alsoOnHost ? getLocalPort() : getPortWithOffset());
-        var server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-        register(server);
+        listenOnOverlay();
+        exposed.onSocketDeleted(() -> {
+            listenOnOverlay();
+            return null;
+        });
+    }
+
+    /** Replaces any previous Unix socket. Does nothing once the endpoint has stopped listening. */
+    private synchronized void listenOnOverlay() throws IOException {
+        if (!requireNonNull(listeners).isOpen()) {
+            return;
+        }
+        if (overlayServer != null) {
+            overlayServer.close();
+        }
+        overlayServer = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         // A full backlog refuses a connection, whereas TCP would retry it. The system limits the size.
-        server.bind(exposed.serverAddress(), Integer.MAX_VALUE);
+        overlayServer.bind(UnixDomainSocketAddress.of(draining ? hiddenSocketFile() : socketFile()), Integer.MAX_VALUE);
+        register(overlayServer);
+        unlockAccept();
     }
 
     private void register(ServerSocketChannel server) throws IOException {
@@ -202,7 +219,10 @@ final class OverlayEndpoint extends NioEndpoint {
     }
 
     @Override
-    protected void doCloseServerSocket() throws IOException {
+    protected synchronized void doCloseServerSocket() throws IOException {
+        if (overlayServer != null) {
+            overlayServer.close();
+        }
         try (Selector selector = listeners) {
             if (selector != null && selector.isOpen()) {
                 for (SelectionKey key : selector.keys()) {

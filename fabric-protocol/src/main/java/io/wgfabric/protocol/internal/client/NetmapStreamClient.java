@@ -40,7 +40,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** The silence after which a stream is abandoned, unless a heartbeat has already revealed the failure. */
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
-    /** Why a workload gives up a node of which a restored cluster has no record. */
+    /** Why an ephemeral peer gives up a node of which a restored cluster has no record. */
     public static final String LOST_IN_RESTORE = "the cluster was restored from a backup that predates this node";
 
     private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
@@ -228,18 +228,7 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     /** Returns the reason in a manager's message about a quarantine, expiry or removal, without the leading status. */
     public static String exclusionReason(String message) {
-        return message.replaceFirst("^(node \\S+ is )?(quarantined|expired|removed): ", "");
-    }
-
-    /**
-     * Returns whether the reason for a removal says that the node was offline for too long. That includes a removal so
-     * long ago that the managers have forgotten its cause, and a node that was lost in a restore.
-     */
-    public static boolean isRemovalAfterOutage(String reason) {
-        return reason.equals(LOST_IN_RESTORE)
-                || reason.matches(
-                        "(node \\S+ is no longer a member of this cluster: removed: )?ephemeral node offline .*")
-                || reason.matches("node \\S+ is no longer a member of this cluster;.*");
+        return message.replaceFirst("^(node \\S+ is )?(quarantined|expired|removed|timed-out): ", "");
     }
 
     /** Aborts a read that is blocked on an unresponsive manager. */

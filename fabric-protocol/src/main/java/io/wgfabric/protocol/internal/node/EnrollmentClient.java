@@ -68,6 +68,11 @@ public final class EnrollmentClient {
                 Stream.concat(preferred.stream(), managers.stream()).distinct().toList());
     }
 
+    /** Returns the managers' {@code HOST:PORT}, in the order in which they are tried. */
+    public List<String> managers() {
+        return managers;
+    }
+
     private ControlPlaneClient connect() {
         return new ControlPlaneClient(TlsContexts.context(trust), managers, null);
     }

@@ -1,10 +1,7 @@
 package io.wgfabric.protocol.internal.client;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.internal.MessageCode;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -37,14 +34,5 @@ class NetmapStreamClientTest {
                 unresponsive.accept().close();
             }
         }
-    }
-
-    @Test
-    void onlyAnOfflineOrForgottenNodeWasRemovedAfterAnOutage() {
-        String prefix = "node n-1 is no longer a member of this cluster";
-        String offline = MessageCode.EPHEMERAL_NODE_OFFLINE.with(60).toString();
-        assertTrue(NetmapStreamClient.isRemovalAfterOutage(offline));
-        assertTrue(NetmapStreamClient.isRemovalAfterOutage(prefix + "; join again with a new token"));
-        assertFalse(NetmapStreamClient.isRemovalAfterOutage(prefix + ": removed: left; join again with a new token"));
     }
 }

@@ -4,6 +4,7 @@ import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
@@ -117,13 +118,15 @@ public enum AccessRequirement {
                             + "; if the cluster was restored from a backup that predates the node, rejoin the node");
         }
         if (caller instanceof RemovedMember removed) {
-            // NetmapStreamClient.isRemovalAfterOutage parses this message.
+            RemovedNode tombstone = removed.tombstone();
             return ProblemDetails.asOf(
                     removed.asOf(),
                     403,
-                    ProblemType.NODE_REMOVED,
+                    tombstone != null && tombstone.hasTimedOut()
+                            ? ProblemType.NODE_TIMED_OUT
+                            : ProblemType.NODE_REMOVED,
                     "node " + removed.node() + " is no longer a member of this cluster"
-                            + (removed.cause() == null ? "" : ": removed: " + removed.cause())
+                            + (tombstone == null ? "" : ": removed: " + tombstone.cause())
                             + "; join again with a new token");
         }
         if (caller instanceof Member member && member.node().isPending()) {

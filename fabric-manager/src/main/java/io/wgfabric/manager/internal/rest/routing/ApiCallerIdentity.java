@@ -7,6 +7,7 @@ import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.RemovedNode;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -69,8 +70,12 @@ public sealed interface ApiCallerIdentity {
         }
     }
 
-    /** A node that was removed according to the state version {@code asOf}. */
-    record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
+    /**
+     * A node that was removed according to the state version {@code asOf}.
+     *
+     * @param tombstone null if it has been evicted
+     */
+    record RemovedMember(NodeId node, @Nullable RemovedNode tombstone, StateVersion asOf, String remoteAddress)
             implements ApiCallerIdentity {
         @Override
         public Actor actor() {
