@@ -7,6 +7,11 @@ import java.util.Map;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -14,7 +19,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** The peer's health indicator and metrics, if the application has Actuator and Micrometer. */
+/** The peer's effect on liveness, and its health indicator and metrics if the application has Actuator and Micrometer. */
 @Configuration(proxyBeanMethods = false)
 final class PeerMonitoringConfiguration {
     private PeerMonitoringConfiguration() {}
@@ -29,6 +34,14 @@ final class PeerMonitoringConfiguration {
                     .map(text -> Map.of(HealthIndicatorFactory.PROBLEM, text))
                     .orElseGet(() -> Map.of("name", peer.name().text()));
         });
+    }
+
+    /** Waits until the application is ready, because Spring Boot sets the state to {@code CORRECT} during the start. */
+    @Bean
+    static ApplicationListener<ApplicationReadyEvent> fabricPeerLiveness(ApplicationContext context) {
+        return ready -> context.getBean(FabricPeer.class)
+                .failure()
+                .thenRun(() -> AvailabilityChangeEvent.publish(context, LivenessState.BROKEN));
     }
 
     static final class OnHealthEnabled implements Condition {

@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.Principal;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +49,8 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -72,6 +75,7 @@ import org.springframework.security.core.annotation.AuthenticationPrincipal;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.server.SecurityWebFilterChain;
 import org.springframework.security.web.server.util.matcher.ServerWebExchangeMatchers;
+import org.springframework.util.FileSystemUtils;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
@@ -176,6 +180,31 @@ class PeerAutoConfigurationTest {
                     () -> web.connect("orders", health.build().uri().getPort()));
             context.getBean(FabricPeer.class).close();
             assertEquals(503, send(host, health).statusCode());
+        }
+    }
+
+    @Test
+    void serverSurvivesTheDeletionOfItsSocketsAndLivenessFailsAfterARemoval(@TempDir Path directory) throws Exception {
+        Path data = directory.resolve("data");
+        String token = fabric.manager()
+                .tokens()
+                .issue(options -> options.tags("orders").ephemeral().uses(2))
+                .token();
+        try (var context = application().run("--fabric.peer.token=" + token, "--fabric.peer.data-directory=" + data)) {
+            FabricPeer peer = context.getBean(FabricPeer.class);
+            var availability = context.getBean(ApplicationAvailability.class);
+            var first = peer.id();
+            var request = request(context, "http://orders:PORT/caller").timeout(Duration.ofSeconds(5));
+
+            FileSystemUtils.deleteRecursively(Files.move(data, directory.resolve("deleted")));
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .until(() ->
+                            !peer.id().equals(first) && send(overlay, request).statusCode() == 200);
+            assertEquals(LivenessState.CORRECT, availability.getLivenessState());
+
+            fabric.manager().nodes().remove(peer.id().text(), "test", /* keepToken= */ true);
+            await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
         }
     }
 
