@@ -15,6 +15,7 @@ import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -69,6 +70,17 @@ final class OrdersDeployment implements AutoCloseable {
                 token = JoinToken.of(output).text();
             }
         }
+    }
+
+    /** Makes later replicas join with a token like the tutorial's, but with another grace period. */
+    void setGrace(Duration grace) {
+        token = cluster.createToken(
+                        NodeRole.PEER, 0, "--tag", "orders", "--ephemeral", "--grace", grace.toSeconds() + "s")
+                .text();
+    }
+
+    boolean isMember(Replica replica) {
+        return get("/v1/nodes").findValuesAsString("name").contains(replica.name());
     }
 
     /** Returns the tutorial's shell block that starts with the prefix. */

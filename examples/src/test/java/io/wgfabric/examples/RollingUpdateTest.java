@@ -2,6 +2,7 @@ package io.wgfabric.examples;
 
 import static io.wgfabric.examples.OrdersDeployment.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
@@ -38,11 +39,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Updates and kills replicas of {@code examples/orders} under load. Requires root and a network namespace of its own. */
+/** Updates, kills and freezes replicas of {@code examples/orders} under load. Requires root and a network namespace of its own. */
 @Tag("services")
 final class RollingUpdateTest {
     private static final Duration PEER_FAILOVER = Duration.ofSeconds(3);
     private static final Duration DNS_FAILOVER = Duration.ofSeconds(20);
+    private static final Duration GRACE = Duration.ofSeconds(15);
+    private static final Duration LONGEST_WAIT = Duration.ofSeconds(15);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
     private static final String URL = "http://" + SERVICE + "/orders?item=";
 
@@ -60,6 +63,89 @@ final class RollingUpdateTest {
                 assertFailover(assertLosslessUpdate(deployment, replicas, peer, web), peer, web);
             }
         }
+    }
+
+    @Test
+    void pooledClientNeverWaitsLongAndReplicasReturnWithoutARestart(@TempDir Path project) throws Exception {
+        try (var deployment = new OrdersDeployment(project)) {
+            deployment.prepare();
+            deployment.setGrace(GRACE);
+            List<Replica> replicas =
+                    List.of(deployment.startReplica(), deployment.startReplica(), deployment.startReplica());
+            deployment.cluster().network().connectCurrentNamespace();
+            var token = deployment.cluster().createToken(NodeRole.PEER, 1, "--ephemeral", "--tag", "checkout");
+            var load = new Load();
+            try (FabricPeer peer = FabricPeer.builder()
+                            .name("web-2")
+                            .token(token.text())
+                            .start();
+                    load) {
+                HttpClient http =
+                        HttpClient.newBuilder().proxy(peer.proxySelector()).build();
+                load.start("keep-alive", 8, item -> post(http, item));
+                replicas.forEach(load::awaitResponseFrom);
+                failAllAtOnce(deployment, replicas, load);
+                report("Slowest request while replicas failed", Duration.ofNanos(load.slowestNanos.get()));
+                assertFalse(load.failures.isEmpty(), "the faults must hit a pooled connection");
+                expireAndRejoin(deployment, replicas.subList(1, 3), load);
+            }
+            Duration slowest = Duration.ofNanos(load.slowestNanos.get());
+            report("Slowest of " + load.sent + " requests, of which " + load.failures.size() + " failed", slowest);
+            assertTrue(slowest.compareTo(LONGEST_WAIT) <= 0, () -> "a request took " + slowest + ": " + load.failures);
+        }
+    }
+
+    /** No manager can report these failures, and the helper of the frozen replica keeps running. */
+    private static void failAllAtOnce(OrdersDeployment deployment, List<Replica> replicas, Load load) {
+        Replica killed = replicas.get(0);
+        Replica frozen = replicas.get(1);
+        cutOffFromManager(deployment, replicas);
+        killWithHelper(killed);
+        frozen.host().sh("kill -STOP $1", frozen.process().pid());
+        Await.sleep(GRACE.multipliedBy(2));
+        load.awaitResponseFrom(replicas.get(2));
+
+        frozen.host().sh("kill -CONT $1", frozen.process().pid());
+        reconnectToManager(replicas);
+        Await.until("the removal of " + killed.name(), () -> !deployment.isMember(killed));
+        replicas.subList(1, 3).forEach(load::awaitResponseFrom);
+    }
+
+    /** Unlike three nodes, two are no mass failure, so the manager removes them. */
+    private static void expireAndRejoin(OrdersDeployment deployment, List<Replica> replicas, Load load) {
+        cutOffFromManager(deployment, replicas);
+        Await.sleep(GRACE.multipliedBy(2));
+        Await.until("the replicas to expire", () -> replicas.stream().noneMatch(deployment::isMember));
+
+        reconnectToManager(replicas);
+        report(
+                "Time to rejoin",
+                Await.until(
+                        "the replicas to rejoin",
+                        () -> deployment.listedReplicas().size() == replicas.size()));
+        deployment.listedReplicas().forEach(load::awaitResponseFrom);
+    }
+
+    private static void cutOffFromManager(OrdersDeployment deployment, List<Replica> replicas) {
+        String rules = """
+                table inet partition {
+                  chain input { type filter hook input priority 0; ip saddr %1$s drop; }
+                  chain output { type filter hook output priority 0; ip daddr %1$s drop; }
+                }
+                """.formatted(deployment.cluster().manager().address());
+        replicas.forEach(replica -> replica.host().nft(rules));
+    }
+
+    private static void reconnectToManager(List<Replica> replicas) {
+        replicas.forEach(replica -> replica.host().nft("delete table inet partition"));
+    }
+
+    private static void killWithHelper(Replica victim) {
+        List<Long> processes =
+                victim.host().processes().stream().map(ProcessHandle::pid).toList();
+        assertEquals(2, processes.size(), "the JVM and its helper");
+        // Stopped first, so that neither process can react to the death of the other.
+        victim.host().sh("kill -STOP $1 $2; kill -KILL $1 $2", processes.get(0), processes.get(1));
     }
 
     /** Returns the new replicas. */
@@ -104,13 +190,9 @@ final class RollingUpdateTest {
                 .findFirst()
                 .orElseThrow();
         assertTrue(lookUp(web).contains(victim.address()));
-        List<Long> processes =
-                victim.host().processes().stream().map(ProcessHandle::pid).toList();
-        assertEquals(2, processes.size(), "the JVM and its helper");
 
         long killed = System.nanoTime();
-        // Stopped first, so that neither process can react to the death of the other.
-        victim.host().sh("kill -STOP $1 $2; kill -KILL $1 $2", processes.get(0), processes.get(1));
+        killWithHelper(victim);
         var load = new Load();
         Duration dnsFailover;
         try (load) {
@@ -214,8 +296,12 @@ final class RollingUpdateTest {
         }
 
         void awaitResponseFrom(Replica replica) {
-            responders.remove(replica.name());
-            Await.until("a response from " + replica.name(), () -> responders.contains(replica.name()));
+            awaitResponseFrom(replica.name());
+        }
+
+        void awaitResponseFrom(String name) {
+            responders.remove(name);
+            Await.until("a response from " + name, () -> responders.contains(name));
         }
 
         @Override
