@@ -25,6 +25,7 @@ import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.services.ServiceHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -149,8 +150,7 @@ public final class NameGuard {
         Message advice = token == null
                 ? MessageCode.HINT_IMPORT_UNDER_OTHER_NAME.with()
                 : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(
-                        token.role().label(),
-                        name.tenant() == null ? name : name.label() + " --tenant " + name.tenant());
+                        token.role().label(), name.label() + TokenHandler.tenantOption(token));
         return rejected(node, ProblemType.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
     }
 

@@ -261,7 +261,7 @@ public final class TokenHandler {
         if (token == null) {
             return rejected(id, ProblemType.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
         }
-        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label());
+        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label() + tenantOption(token));
         return switch (token.stateAt(tx.time)) {
             case REVOKED -> rejected(id, ProblemType.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
             case EXPIRED ->
@@ -283,6 +283,14 @@ public final class TokenHandler {
                                 hint);
             }
         };
+    }
+
+    /**
+     * Returns the text that advice must append to {@code fabric token create} for a token's replacement. Without it, the
+     * new token would admit a tenant's machine as one of the cluster's own nodes.
+     */
+    public static String tenantOption(Token token) {
+        return token.tenant() == null ? "" : " --tenant " + token.tenant();
     }
 
     /** Checks that the users or the workload behind a token may still add a node. */

@@ -33,6 +33,7 @@ import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory;
 import java.util.Arrays;
 import java.util.List;
@@ -125,6 +126,16 @@ final class TenantHandlerTest extends TenantTestBase {
         machine.commit(new CreateTenant("acme"));
         assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(tryJoin(token, "back")));
         tryJoin(otherToken, "more").orThrow();
+    }
+
+    @Test
+    void adviceToReplaceATokenKeepsItsTenant() {
+        TokenId token = token("acme");
+        machine.commit(new RevokeToken(token, false));
+
+        String error = messageOf(tryJoin(token, "box"));
+
+        assertTrue(error.endsWith("fabric token create --role peer --tenant acme"), error);
     }
 
     @Test

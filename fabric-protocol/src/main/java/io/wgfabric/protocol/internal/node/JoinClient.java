@@ -123,8 +123,8 @@ public final class JoinClient {
         JoinToken token = parseToken(options);
         if (store.files() instanceof InMemoryDataDirectory && !token.ephemeral()) {
             // The node would stay a member after its keys are gone, and keep its name and addresses.
-            throw new IOException("a peer without a data directory needs an ephemeral token; create one with"
-                    + " 'fabric token create --role peer --ephemeral', or set a data directory");
+            throw new IOException("a peer without a data directory needs an ephemeral token; repeat the"
+                    + " 'fabric token create' command with --ephemeral, or set a data directory");
         }
         ProxySettings proxies = ProxySettings.forRole(options.role());
         if (options.interfaceName() != null) {
