@@ -157,9 +157,10 @@ final class CurrentClusterConfig {
 
     DeclarativeClusterConfig export() {
         SortedMap<String, NodeConfig> customized = new TreeMap<>();
-        // An ephemeral node would be gone when the file is applied.
+        // An ephemeral node would be gone when the file is applied. The nodes of tenants are managed by an application.
         nodes.entrySet().stream()
                 .filter(node -> !node.getValue().enrollment().ephemeral())
+                .filter(node -> node.getValue().enrollment().tenant() == null)
                 .forEach(node -> customized.put(node.getKey(), nodeConfig(node.getValue())));
         customized.values().removeIf(NodeConfig.DEFAULT::equals);
         List<TokenConfig> sorted = tokens.values().stream()

@@ -83,7 +83,7 @@ class ApplyCommandTest extends ClusterTestBase {
                 new JoinClient.JoinOptions(
                         token, NodeRole.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
         List<Prefix> routes = Stream.of(advertised).map(Prefix::parse).toList();
-        String path = "/v1/nodes/" + name + "/advertised-routes";
+        String path = "/v1/nodes/" + store.identity().name() + "/advertised-routes";
         NodeClientFactory.of(store).call("PUT", path, new SetRoutesRequest(routes), String.class);
     }
 
@@ -314,6 +314,20 @@ class ApplyCommandTest extends ClusterTestBase {
         assertLinesMatch(
                 Stream.of(".*bob-3f9c01ab may be the same person.*", ".*the credential that you are using.*"),
                 result.err().lines());
+    }
+
+    @Test
+    void exportOmitsTheNodesOfTenants() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        apply(manager, 0, "policy: {rules: []}");
+        run(manager, 0, "tenant", "create", "acme");
+        join(manager, "box", createToken(manager, "--tenant", "acme", "--tag", "camera"));
+
+        String exported = run(manager, 0, "export");
+
+        assertFalse(exported.contains("box.acme"), exported);
+        run(manager, 0, "node", "tag", "box.acme", "+upgraded");
+        assertEquals(NO_CHANGES, apply(manager, 0, exported));
     }
 
     @Test
