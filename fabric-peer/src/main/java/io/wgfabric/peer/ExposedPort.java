@@ -47,11 +47,19 @@ public final class ExposedPort implements Closeable {
 
     /**
      * Sets the action that makes the server listen on {@link #serverAddress} again after its Unix socket was deleted, as
-     * by a cleanup of temporary files. It runs on a thread of the peer, and its result is ignored. Without an action, or
-     * if it throws, the peer {@linkplain FabricPeer#failure fails}, because no caller could reach the server.
+     * by a cleanup of temporary files. Set it once the server listens, and close this port before the server. It runs
+     * on a thread of the peer, which {@link FabricPeer#close} waits for, so it must neither close the peer nor exit the JVM.
+     * Its result is ignored.
+     *
+     * <p>If it throws, the peer {@linkplain FabricPeer#failure fails}, because no caller could reach the server. Without an
+     * action, the peer fails if the socket's directory is deleted, and does not notice the deletion of only the socket.
      */
     public void onSocketDeleted(Callable<?> action) {
         rebinder = Objects.requireNonNull(action);
+    }
+
+    boolean canRebind() {
+        return rebinder != null;
     }
 
     void rebind() throws IOException {

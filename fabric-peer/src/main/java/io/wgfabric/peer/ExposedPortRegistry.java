@@ -78,7 +78,9 @@ final class ExposedPortRegistry {
     /** Makes the servers whose sockets were deleted listen again, and throws if one cannot. */
     void restoreSockets() throws IOException {
         for (var entry : directories.entrySet()) {
-            if (entry.getValue().isDeleted()) {
+            // Without the action, an empty directory can also mean that the server is yet to start, or has stopped.
+            if (entry.getValue().isDeleted()
+                    || (entry.getKey().canRebind() && entry.getValue().isEmpty())) {
                 restoreSocket(entry.getKey(), entry.getValue());
             }
         }
@@ -86,7 +88,9 @@ final class ExposedPortRegistry {
 
     private synchronized void restoreSocket(ExposedPort port, SocketDirectory directory) throws IOException {
         if (ports.containsKey(port)) {
-            directory.recreate();
+            if (directory.isDeleted()) {
+                directory.recreate();
+            }
             port.rebind();
         }
     }

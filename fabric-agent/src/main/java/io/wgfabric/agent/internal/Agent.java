@@ -265,8 +265,13 @@ public final class Agent implements AgentLauncher.RunningAgent {
         return receiver.removalReason() != null;
     }
 
+    /** Returns whether the node was removed without anyone having decided that it must stay out. */
+    public boolean mayRejoin() {
+        return receiver.mayRejoin();
+    }
+
     /**
-     * Removes this node from the cluster over the open connection, which needs none of its files.
+     * Removes this node from the cluster with the credentials in memory, which needs none of its files.
      *
      * @throws ControlPlaneException if no manager responds, or the node is quarantined or already removed
      */

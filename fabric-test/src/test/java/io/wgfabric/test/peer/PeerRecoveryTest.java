@@ -4,17 +4,24 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.tokens.TokenApi;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.peer.ExposedPort;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -22,7 +29,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a peer survives the loss of its node or directory, and fails if it must not or cannot. */
 final class PeerRecoveryTest extends ClusterTestBase {
@@ -130,6 +140,25 @@ final class PeerRecoveryTest extends ClusterTestBase {
     }
 
     @Test
+    void serverListensAgainIfOnlyItsSocketFileIsDeleted() throws Exception {
+        ExposedPort port = addReplica().expose(80);
+        var address = (UnixDomainSocketAddress) port.serverAddress();
+        try (var first = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+                var second = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            first.bind(address);
+            port.onSocketDeleted(() -> second.bind(address));
+
+            Files.delete(address.getPath());
+
+            await().atMost(TIMEOUT).until(() -> second.getLocalAddress() != null);
+            try (var client = db.connect("web", 80);
+                    var server = second.accept()) {
+                assertTrue(client.isConnected() && server.isConnected());
+            }
+        }
+    }
+
+    @Test
     void ephemeralPeerRejoinsIfItsKeysAreDeleted() throws IOException {
         FabricPeer web = fabric.addPeer(web(PeerRecoveryTest::reusable));
         ServerSocket listener = web.listen(80);
@@ -140,6 +169,50 @@ final class PeerRecoveryTest extends ClusterTestBase {
         await().atMost(TIMEOUT).until(() -> !web.id().equals(first));
         fabric.awaitApplied();
         assertServes(web, listener);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ephemeralPeerWaitsForAManagerIfItsKeysAreDeletedInAnOutage(boolean timesOut) throws IOException {
+        FabricPeer web = fabric.addPeer(web(PeerRecoveryTest::reusable));
+        ServerSocket listener = web.listen(80);
+        NodeId first = web.id();
+        fabric.stopManager();
+
+        ProcessResources.deleteAtOnce(data);
+        assertThrows(
+                TimeoutException.class,
+                () -> web.failure().toCompletableFuture().get(5, TimeUnit.SECONDS));
+        fabric.startManager();
+        if (timesOut) {
+            // Not checked, because the peer may have been faster to leave.
+            var unused = manager()
+                    .fabric()
+                    .submit(
+                            Actor.system("test"),
+                            new RequestId("expire"),
+                            new RemoveNode(first, MessageCode.EPHEMERAL_NODE_OFFLINE.with(15)));
+        }
+
+        await().atMost(TIMEOUT).until(() -> !web.id().equals(first) || web.isClosed());
+        assertEquals("", web.failure().toCompletableFuture().getNow(""));
+        fabric.awaitApplied();
+        assertServes(web, listener);
+    }
+
+    @Test
+    void expiredNodeOfATenantRejoinsThatTenant() throws IOException {
+        fabric.setPolicy("rules: []");
+        fabric.manager().tenants().create("acme");
+        FabricPeer web = fabric.addPeer(web(token -> reusable(token.tenant("acme"))));
+        NodeId first = web.id();
+
+        expire(web);
+
+        await().atMost(TIMEOUT).until(() -> !web.id().equals(first));
+        fabric.awaitApplied();
+        assertEquals("acme", web.name().tenant());
+        assertEquals("web", web.name().label());
     }
 
     @Test

@@ -93,7 +93,7 @@ public final class NodeClientFactory {
     /** Returns a trust manager that accepts only managers of the node's cluster. */
     public static ClusterTrustManager trustManager(IdentityStore store) throws IOException {
         return new ClusterTrustManager(
-                store::trustedCas,
+                store::lastTrustedCas,
                 store.identity().cluster(),
                 node -> node.role() == NodeRole.MGMT,
                 InstantSource.system());

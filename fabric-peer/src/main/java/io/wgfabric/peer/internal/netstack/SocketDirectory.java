@@ -45,6 +45,15 @@ public record SocketDirectory(Path path) {
         return Files.notExists(path);
     }
 
+    /** Returns whether this directory exists, but has no socket under any name. */
+    public boolean isEmpty() throws IOException {
+        try (var files = Files.newDirectoryStream(path)) {
+            return !files.iterator().hasNext();
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
     /** Creates this directory again. Fails if it exists, because another user may have created it in the meantime. */
     public void recreate() throws IOException {
         Path parent = DirectoryOwnershipCheck.require(Objects.requireNonNull(path.getParent()));

@@ -1,7 +1,9 @@
 package io.wgfabric.peer.internal.node;
 
 import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -57,6 +59,7 @@ public final class NodeSupervisor implements Runnable {
     private final LocalNodeStore store;
     private final @Nullable Credential credential;
     private final ServerSockets servers;
+    private boolean isLeaving;
 
     NodeSupervisor(UserspaceNode node, LocalNodeStore store, @Nullable Credential credential, ServerSockets servers) {
         this.node = node;
@@ -89,7 +92,7 @@ public final class NodeSupervisor implements Runnable {
                 !store.hasJoined() && Files.notExists(store.files().resolve(NodeDataFileName.IDENTITY));
         if (agent.isRemoved()) {
             var unused = agent.awaitRemoval();
-            if (credential != null && agent.rejoinClient().isPresent()) {
+            if (credential != null && agent.mayRejoin()) {
                 rejoin(agent, credential);
             } else {
                 node.fail(NetstackHost.REMOVED);
@@ -99,20 +102,45 @@ public final class NodeSupervisor implements Runnable {
             servers.restore();
             node.netstack().stopIfUnreachable();
         } else if (credential != null) {
-            LOGGER.log(Level.WARNING, "The files in {0} were deleted; leaving the cluster", store.directory());
-            // Only a manager can confirm that no operator has removed or quarantined the node.
-            agent.leave();
-            var unused = agent.awaitRemoval();
-            rejoin(agent, credential);
+            if (leave(agent)) {
+                var unused = agent.awaitRemoval();
+                rejoin(agent, credential);
+            }
         } else {
             throw new IOException("the node's files in " + store.directory()
                     + " were deleted; put them back, or remove the node and start with a new token");
         }
     }
 
+    /**
+     * Gives up a node that has lost its keys, because only a manager can confirm that no operator has removed or
+     * quarantined it. Returns false if the next check must try again.
+     */
+    private boolean leave(Agent agent) {
+        if (!isLeaving) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "The files in {0} were deleted; leaving the cluster as soon as a manager responds",
+                    store.directory());
+            isLeaving = true;
+        }
+        try {
+            agent.leave();
+            return true;
+        } catch (ControlPlaneException e) {
+            // The agent learns by itself that its node has timed out.
+            if (e.isRejection() && !e.is(ProblemType.NODE_TIMED_OUT)) {
+                throw e;
+            }
+            LOGGER.log(Level.DEBUG, "Cannot leave the cluster yet: {0}", e.getMessage());
+            return false;
+        }
+    }
+
     /** Waits for a manager as long as it takes, because a restart would not reach one either. */
     private void rejoin(Agent former, Credential with) throws IOException {
         LOGGER.log(Level.INFO, "Joining the cluster again as {0}", with.name());
+        isLeaving = false;
         node.localApi().close();
         former.close();
         node.restoreDirectory();

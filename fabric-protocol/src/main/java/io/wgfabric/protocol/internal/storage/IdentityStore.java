@@ -159,8 +159,16 @@ public final class IdentityStore {
         }
     }
 
+    /** Like {@link #trustedCas}, but outlasts the deletion of the file, so that a running node can still reach a manager. */
+    public TrustBundle lastTrustedCas() {
+        ParsedFile<TrustBundle> last = trustBundle.last;
+        return last == null || directory.exists(NodeDataFileName.TRUST_BUNDLE) ? trustedCas() : last.value();
+    }
+
     public synchronized void saveTrustBundle(TrustBundle trustBundle) throws IOException {
         directory.write(NodeDataFileName.TRUST_BUNDLE, trustBundle.entries().toArray(CaCertificate[]::new));
+        // Updates the copy in memory, which must not keep a CA that is no longer trusted.
+        var unused = trustBundle();
     }
 
     /** Replaces the stored trust bundle (the trusted CA certificates) if the given one is newer. */
