@@ -1,5 +1,6 @@
 package io.wgfabric.test.peer;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.peer.FabricPeer;
@@ -84,7 +85,12 @@ final class DeadNodeTest extends ClusterTestBase {
         ServerSocket listener = web.listen(80);
         Connection idle = connect("shop", listener);
         Connection stalled = connect("shop", listener);
+        Connection unread = connect("shop", listener);
+        Connection halfClosed = connect("shop", listener);
+        halfClosed.client().shutdownOutput();
         byte[] upload = new byte[32 << 20];
+        Background download =
+                Background.run(() -> unread.server().getOutputStream().write(upload));
         Background write =
                 Background.run(() -> stalled.client().getOutputStream().write(upload));
 
@@ -95,5 +101,9 @@ final class DeadNodeTest extends ClusterTestBase {
         idle.assertWorks();
         stalled.server().getInputStream().skipNBytes(upload.length);
         write.join();
+        unread.client().getInputStream().skipNBytes(upload.length);
+        download.join();
+        halfClosed.server().getOutputStream().write(1);
+        assertEquals(1, halfClosed.client().getInputStream().read());
     }
 }
