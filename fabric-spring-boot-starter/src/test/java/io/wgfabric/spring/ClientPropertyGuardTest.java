@@ -24,6 +24,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -42,6 +43,11 @@ class ClientPropertyGuardTest {
         @Bean
         String reportsUrl(@Value("${reports.url:}") String url) {
             return url;
+        }
+
+        @Bean
+        String archiveUrl(Environment environment) {
+            return environment.getProperty("archive.url", "");
         }
 
         @Bean
@@ -107,6 +113,21 @@ class ClientPropertyGuardTest {
         try (var context =
                 run(Map.of("HOSTNAME", "build-7", "http_proxy", "http://proxy:3128"), arguments.split(" "))) {
             assertTrue(context.isRunning());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--other=, jdbc:postgresql://db-1/variable?socketFactory=",
+        "--archive.url=jdbc:postgresql://db-2/x, jdbc:postgresql://db-2/x?socketFactory=",
+        "--archive.url=${ARCHIVE_URL}?ssl=true, jdbc:postgresql://db-1/variable?ssl=true&socketFactory=",
+        "--archive.url=jdbc:postgresql://db.example.com/x, jdbc:postgresql://db.example.com/x"
+    })
+    void postgresUrlFromTheEnvironmentUsesThePeerForAnOverlayHost(String argument, String expected) {
+        try (var context = run(Map.of("ARCHIVE_URL", "jdbc:postgresql://db-1/variable", "LOOP", "${LOOP}"), argument)) {
+            String url = context.getBean("archiveUrl", String.class);
+            assertEquals(
+                    expected, url.replaceFirst("io.wgfabric.peer.FabricSocketFactory&socketFactoryArg=[\\w-]+$", ""));
         }
     }
 
