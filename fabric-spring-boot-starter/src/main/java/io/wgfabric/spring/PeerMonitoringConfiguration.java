@@ -9,9 +9,9 @@ import org.springframework.beans.factory.FactoryBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
-import org.springframework.boot.context.event.ApplicationReadyEvent;
-import org.springframework.context.ApplicationContext;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -36,12 +36,19 @@ final class PeerMonitoringConfiguration {
         });
     }
 
-    /** Waits until the application is ready, because Spring Boot sets the state to {@code CORRECT} during the start. */
+    /**
+     * Follows the change to {@code CORRECT} that Spring Boot publishes before the application's runners, which may never
+     * return. The listener is added late, so that it comes after the one that records that state.
+     */
     @Bean
-    static ApplicationListener<ApplicationReadyEvent> fabricPeerLiveness(ApplicationContext context) {
-        return ready -> context.getBean(FabricPeer.class)
-                .failure()
-                .thenRun(() -> AvailabilityChangeEvent.publish(context, LivenessState.BROKEN));
+    static ApplicationListener<ApplicationStartedEvent> fabricPeerLiveness(ConfigurableApplicationContext context) {
+        return started -> context.addApplicationListener(event -> {
+            if (event instanceof AvailabilityChangeEvent<?> change && change.getState() == LivenessState.CORRECT) {
+                context.getBean(FabricPeer.class)
+                        .failure()
+                        .thenRun(() -> AvailabilityChangeEvent.publish(context, LivenessState.BROKEN));
+            }
+        });
     }
 
     static final class OnHealthEnabled implements Condition {

@@ -47,6 +47,7 @@ import org.postgresql.Driver;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -190,11 +191,21 @@ class PeerAutoConfigurationTest {
                 .tokens()
                 .issue(options -> options.tags("orders").ephemeral().uses(2))
                 .token();
-        try (var context = application().run("--fabric.peer.token=" + token, "--fabric.peer.data-directory=" + data)) {
+        try (var context = application(NODE_AUTHENTICATION)
+                .run("--fabric.peer.token=" + token, "--fabric.peer.data-directory=" + data)) {
             FabricPeer peer = context.getBean(FabricPeer.class);
             var availability = context.getBean(ApplicationAvailability.class);
             var first = peer.id();
             var request = request(context, "http://orders:PORT/caller").timeout(Duration.ofSeconds(5));
+
+            try (var files = Files.walk(data)) {
+                for (Path socket : files.filter(file -> file.endsWith("socket")).toList()) {
+                    Files.delete(socket);
+                }
+            }
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .until(() -> send(overlay, request).statusCode() == 200);
 
             FileSystemUtils.deleteRecursively(Files.move(data, directory.resolve("deleted")));
             await().atMost(Duration.ofMinutes(1))
@@ -206,6 +217,32 @@ class PeerAutoConfigurationTest {
             fabric.manager().nodes().remove(peer.id().text(), "test", /* keepToken= */ true);
             await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void livenessFailsBeforeTheRunnersReturn(boolean failsDuringTheStart) {
+        application("spring.main.web-application-type=none")
+                .initializers((GenericApplicationContext context) ->
+                        context.registerBean(ApplicationRunner.class, () -> {
+                            FabricPeer peer = context.getBean(FabricPeer.class);
+                            Runnable fail = () -> {
+                                fabric.manager().nodes().remove(peer.id().text(), "test", /* keepToken= */ true);
+                                peer.failure().toCompletableFuture().join();
+                            };
+                            if (failsDuringTheStart) {
+                                fail.run();
+                            }
+                            return arguments -> {
+                                if (!failsDuringTheStart) {
+                                    fail.run();
+                                }
+                                var availability = context.getBean(ApplicationAvailability.class);
+                                await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+                            };
+                        }))
+                .run()
+                .close();
     }
 
     @Test
