@@ -36,7 +36,7 @@ import org.springframework.util.StringUtils;
  */
 final class ClientPropertyGuard
         implements ConfigurationPropertiesBindHandlerAdvisor, BeanFactoryPostProcessor, PriorityOrdered {
-    /** These configure no client, or one that must use the host's network. */
+    /** These configure no client, or one that must use the host's network, or hold a secret that no error may quote. */
     private static final List<String> NEVER_CHECKED = List.of(
             "fabric.*",
             "hostname",
@@ -44,7 +44,12 @@ final class ClientPropertyGuard
             "management.server.*",
             "management.metrics.tags.*",
             "logging.level.*",
-            "spring.cloud.client.*");
+            "spring.cloud.client.*",
+            "*password",
+            "*passphrase",
+            "*secret",
+            "*token",
+            "*key");
 
     /** These also hold the settings of other programs, so their properties count only once they are bound or injected. */
     private static final List<String> SHARED_SOURCES = List.of(

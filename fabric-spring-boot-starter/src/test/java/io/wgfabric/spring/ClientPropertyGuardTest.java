@@ -105,6 +105,7 @@ class ClientPropertyGuardTest {
     @ValueSource(
             strings = {
                 "--cache.host=localhost --cache.url=redis://cache.example.com --other.host=${UNSET}",
+                "--cache.password=word:1234 --cache.client-secret=word:1234",
                 "--cache.host=db-1 --fabric.peer.clients.direct-hosts=db-*",
                 "--cache.nodes[0]=db-1 --cache.baseUrl=http://db-1 --fabric.peer.clients.unchecked-properties=cache.nodes*,cache.base-url",
                 "--reports.url=jdbc:mariadb://db-1/x?socketFactory=Own"
