@@ -1,6 +1,7 @@
 package io.wgfabric.client.internal.nodes;
 
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.NodeApi.Outage;
@@ -104,12 +105,14 @@ public final class NodeMessages {
     /**
      * A request to join a peer that runs plain WireGuard.
      *
+     * @param requestId the idempotency key, which is scoped to the token
      * @param token the secret join token
      * @param name the name of the node, unless the token assigns one
      * @param publicKey the node's WireGuard public key
      * @param endpoint where other nodes reach it; absent if it is behind a NAT
      */
     public record PlainJoinRequest(
+            RequestId requestId,
             String token,
             NodeName name,
             PublicKey publicKey,

@@ -6,6 +6,7 @@ import static io.wgfabric.client.internal.rest.RestClient.query;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.NodeApi;
@@ -53,6 +54,7 @@ public record RestNodeApi(RestClient client) implements NodeApi {
     @Override
     public NodeInfo joinPlain(String token, String name, String publicKey, @Nullable String endpoint) {
         var request = new PlainJoinRequest(
+                new RequestId(client.nextRequestId()),
                 token,
                 new NodeName(name),
                 PublicKey.parse(publicKey),

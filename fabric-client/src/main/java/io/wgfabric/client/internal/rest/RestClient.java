@@ -148,7 +148,7 @@ public final class RestClient {
         return execute(() -> transport.send(new Transport.Request(method, path, body, requestId, headers)));
     }
 
-    private String nextRequestId() {
+    public String nextRequestId() {
         return idempotencyKey == null ? UUID.randomUUID().toString() : idempotencyKey;
     }
 

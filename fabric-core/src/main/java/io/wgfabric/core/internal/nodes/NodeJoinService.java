@@ -38,6 +38,7 @@ import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -137,12 +138,15 @@ public final class NodeJoinService {
 
     /** Admits a plain WireGuard node for the embedding application. It gets no certificate, because it calls no API. */
     CompletionStage<NodeId> joinPlain(
-            RequestId request,
+            RequestId clientRequest,
             String remoteAddress,
             String tokenText,
             NodeName name,
             NodePublicKeys keys,
             NodeEndpoints endpoints) {
+        // As in every join, a hash keeps the client's text out of the audit log.
+        Bytes hash = Bytes.sha256(clientRequest.text().getBytes(StandardCharsets.UTF_8));
+        RequestId request = new RequestId("join:" + hash.hex());
         return CompletableFuture.supplyAsync(() -> verifyToken(tokenText, remoteAddress), fabric.workers())
                 .thenComposeAsync(
                         token -> {

@@ -235,6 +235,8 @@ public final class NodeResource {
                         .describedAs("Joins a peer that runs plain WireGuard instead of an agent, with a join token.")
                         .accepts(PlainJoinRequest.class)
                         .returns(201, NodeInfo.class)
+                        // The request ID in the body makes this idempotent.
+                        .withoutIdempotencyKey()
                         .failsWith(404, 409));
     }
 
@@ -587,7 +589,7 @@ public final class NodeResource {
         support.respondAsync(
                 exchange,
                 nodes.joinPlain(
-                        exchange.requestId(),
+                        body.requestId(),
                         exchange.caller().remoteAddress(),
                         body.token(),
                         body.name(),
