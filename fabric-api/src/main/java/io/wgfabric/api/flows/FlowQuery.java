@@ -4,7 +4,6 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.PolicySelector;
 import java.time.Instant;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * FlowQuery.ALL.withTo("tag:db").withSince(Instant.now().minus(Duration.ofDays(1)))
  * }</pre>
  *
- * @param from selects the source as it was at the time of the connection; a bare word is a node's name or ID. Unlike
- *     in a policy, an address or subnet also selects the nodes of tenants
+ * @param from selects the source as it was at the time of the connection: the name or ID of a node, the name of a service,
+ *     or a {@link PolicySelector} other than {@code self}. A service stands for the tag that it has now. Unlike in a
+ *     policy, an address or subnet also selects the nodes of tenants
  * @param to selects the destination in the same way
  * @param port the destination ports: a {@link PortRange}, or one without a protocol for both TCP and UDP
  * @param since selects the windows that ended at or after this time
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of records, from 1 to {@value #MAX_LIMIT}
  */
 public record FlowQuery(
-        @Nullable PolicySelector from,
-        @Nullable PolicySelector to,
+        @Nullable String from,
+        @Nullable String to,
         @Nullable String port,
         @Nullable Instant since,
         @Nullable Instant until,
@@ -36,14 +36,10 @@ public record FlowQuery(
         int limit) {
     public static final int MAX_LIMIT = 1_000;
 
-    private static final Pattern NODE_OF_TENANT = Pattern.compile("[0-9]*+[a-z-][a-z0-9-]*\\.[a-z0-9-]+");
-
     /** Selects up to 100 recent records. */
     public static final FlowQuery ALL = new FlowQuery(null, null, null, null, null, null, null, 100);
 
     public FlowQuery {
-        from = asNode(from);
-        to = asNode(to);
         var unused = parsePorts(port);
         if (limit < 1 || limit > MAX_LIMIT) {
             throw new IllegalArgumentException("'limit' must be between 1 and " + MAX_LIMIT);
@@ -51,21 +47,6 @@ public record FlowQuery(
         if (since != null && until != null && !since.isBefore(until)) {
             throw new IllegalArgumentException("'since' must be before 'until'");
         }
-    }
-
-    private static @Nullable PolicySelector asNode(@Nullable PolicySelector selector) {
-        return selector != null && selector.kind() == PolicySelector.Kind.GROUP
-                ? PolicySelector.parse("node:" + selector)
-                : selector;
-    }
-
-    /**
-     * Parses a policy selector, or a node's name or ID.
-     *
-     * @throws IllegalArgumentException if the text is none of these
-     */
-    public static PolicySelector parseSelector(String text) {
-        return PolicySelector.parse(NODE_OF_TENANT.matcher(text).matches() ? "node:" + text : text);
     }
 
     private static List<PortRange> parsePorts(@Nullable String text) {
@@ -80,14 +61,14 @@ public record FlowQuery(
         return parsePorts(port);
     }
 
-    /** Returns a copy for the sources that a node name or {@link PolicySelector} matches. */
+    /** Returns a copy for the sources that a name or {@link PolicySelector} matches. */
     public FlowQuery withFrom(String selector) {
-        return new FlowQuery(parseSelector(selector), to, port, since, until, allowed, reporter, limit);
+        return new FlowQuery(selector, to, port, since, until, allowed, reporter, limit);
     }
 
-    /** Returns a copy for the destinations that a node name or {@link PolicySelector} matches. */
+    /** Returns a copy for the destinations that a name or {@link PolicySelector} matches. */
     public FlowQuery withTo(String selector) {
-        return new FlowQuery(from, parseSelector(selector), port, since, until, allowed, reporter, limit);
+        return new FlowQuery(from, selector, port, since, until, allowed, reporter, limit);
     }
 
     /** Returns a copy for destination ports, such as {@code tcp/5432} or {@code 53}. */

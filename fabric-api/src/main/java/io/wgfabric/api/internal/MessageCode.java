@@ -106,7 +106,8 @@ public enum MessageCode {
     JWT_ACCEPTED("join rule %s accepted the subject %s"),
     DESCRIPTION_INVALID("a description or reason must be 1 to %s printable characters"),
     GRANT_DURATION_INVALID("the duration must be from 1 second to %s days"),
-    TAG_RESERVED("a tag must not start with user:, group: or tenant:, which select the owners and tenants of nodes"),
+    TAG_RESERVED(
+            "a tag must not start with user:, group:, service: or tenant:, which are selectors of the access policy"),
     TAG_IS_PERMANENT("node %s already has the tag %s permanently; remove it first"),
     TAG_GRANTED("granted %s the tag %s until %s: %s"),
     TAG_GRANT_ENDED("the tag %s of %s has expired; it was granted by %s: %s"),
@@ -121,10 +122,18 @@ public enum MessageCode {
     POLICY_RULE_NAME_TAKEN("an earlier rule has the same name"),
     POLICY_GROUP_NAME_INVALID("group %s has an invalid name; use a-z, 0-9, _ and -, and start with a letter"),
     POLICY_GROUP_NESTED("group %s contains another group; list that group's members instead"),
-    POLICY_GROUP_UNDEFINED("group %s is not defined in this policy; write node:%s for a node, or tag:%s for a tag"),
+    POLICY_GROUP_UNDEFINED(
+            "group %s is not defined in this policy; write node:%s for a node, tag:%s for a tag, or service:%s for a service"),
+    POLICY_GROUP_PREFIXED(
+            "group:%s selects the users in a group of your identity provider, and not the list in this policy;"
+                    + " write %s for the list, or rename the list"),
+    POLICY_SELF_AS_SOURCE("'self' is valid only in 'to'; write user:* for every node that has an owner"),
+    POLICY_SELF_OF_TENANT("'self' can never match, because the nodes of tenants have no owner;"
+            + " set the rules within a tenant with 'fabric tenant set-policy'"),
+    POLICY_SELECTOR_MISMATCH("%s can never match; write %s"),
     POLICY_RULE_INCOMPLETE("a rule must have a source and a destination; use * for all nodes"),
     POLICY_INTERNET_AS_SOURCE(
-            "'internet' cannot be the source of a rule, because the overlay network accepts no connections"
+            "'internet' cannot be the source of a rule or test, because the overlay network accepts no connections"
                     + " from the internet"),
     POLICY_TOO_MANY_SELECTORS(
             "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s; use"
@@ -252,7 +261,7 @@ public enum MessageCode {
     // DNS
     DNS_DOMAIN_INVALID("invalid domain: expected a name such as fabric.internal, of at most 128 characters"),
     DNS_RECORD_NOT_FOUND("DNS record %s not found; see 'fabric dns list'"),
-    DNS_TARGET_NOT_FOUND("no node named %s exists; see 'fabric node list'"),
+    DNS_TARGET_NOT_FOUND("no node or service named %s exists; see 'fabric dns list'"),
     DNS_RECORD_LIMIT_REACHED("the cluster has reached its limit of %s DNS records"),
     DNS_RECORDS_TOO_LONG("the DNS records would exceed %s characters in total; remove some with 'fabric dns remove'"),
     DNS_UPSTREAM_LIMIT_REACHED(
@@ -446,7 +455,7 @@ public enum MessageCode {
     TOKEN_ID_TAKEN("this token ID already exists; create a new token"),
     TOKEN_LIMIT_REACHED("the cluster has reached its limit of %s tokens; revoke unused tokens first"),
     TAG_LIMIT_REACHED("a token or node can have at most %s tags"),
-    TAG_INVALID("a tag must be 1 to %s printable characters without spaces"),
+    TAG_INVALID("a tag must be 1 to %s printable characters without spaces or *"),
     TOKEN_START_INVALID("a token's start time must be between 1970 and 2200"),
     TOKEN_TTL_INVALID("a token's TTL must be between 1 second and %s days"),
     TOKEN_USES_INVALID("a token must allow 1 to %s uses, or unlimited uses"),

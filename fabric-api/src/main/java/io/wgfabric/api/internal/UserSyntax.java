@@ -13,9 +13,9 @@ public final class UserSyntax {
 
     private UserSyntax() {}
 
-    /** A name must not look like an ID, because commands accept both. */
+    /** A name must not look like an ID, because commands accept both, or like a wildcard. */
     public static boolean isValidName(String text) {
-        return NAME.matcher(text).matches() && !ID.matcher(text).matches();
+        return NAME.matcher(text).matches() && !ID.matcher(text).matches() && !text.contains("*");
     }
 
     public static boolean isValidGroup(String text) {

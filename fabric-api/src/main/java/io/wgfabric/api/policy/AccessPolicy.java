@@ -118,28 +118,39 @@ public record AccessPolicy(
         if (rule.from().isEmpty() || rule.to().isEmpty()) {
             return Optional.of(MessageCode.POLICY_RULE_INCOMPLETE.with());
         }
-        if (rule.from().contains(PolicySelector.INTERNET)) {
-            return Optional.of(MessageCode.POLICY_INTERNET_AS_SOURCE.with());
-        }
         return selectorError(rule.from(), rule.to());
     }
 
     private Optional<Message> selectorError(List<PolicySelector> from, List<PolicySelector> to) {
-        return selectsTenant(from) && selectsTenant(to)
-                ? Optional.of(MessageCode.POLICY_BETWEEN_TENANTS.with())
-                : undefinedGroupError(Stream.concat(from.stream(), to.stream()));
+        if (expandGroups(from).contains(PolicySelector.INTERNET)) {
+            return Optional.of(MessageCode.POLICY_INTERNET_AS_SOURCE.with());
+        }
+        if (expandGroups(from).contains(PolicySelector.SELF)) {
+            return Optional.of(MessageCode.POLICY_SELF_AS_SOURCE.with());
+        }
+        if (selectsTenant(from) && selectsTenant(to)) {
+            return Optional.of(MessageCode.POLICY_BETWEEN_TENANTS.with());
+        }
+        if (selectsTenant(from) && expandGroups(to).contains(PolicySelector.SELF)) {
+            return Optional.of(MessageCode.POLICY_SELF_OF_TENANT.with());
+        }
+        return Stream.concat(from.stream(), to.stream())
+                .flatMap(selector -> groupError(selector).stream())
+                .findFirst();
     }
 
     private boolean selectsTenant(List<PolicySelector> selectors) {
         return expandGroups(selectors).stream().anyMatch(selector -> selector.tenant() != null);
     }
 
-    private Optional<Message> undefinedGroupError(Stream<PolicySelector> selectors) {
-        return selectors
-                .filter(selector -> selector.kind() == PolicySelector.Kind.GROUP)
-                .filter(selector -> !groups.containsKey(selector.value()))
-                .map(selector -> MessageCode.POLICY_GROUP_UNDEFINED.with(selector, selector, selector))
-                .findFirst();
+    private Optional<Message> groupError(PolicySelector selector) {
+        String name = selector.value();
+        if (selector.kind() == PolicySelector.Kind.GROUP && !groups.containsKey(name)) {
+            return Optional.of(MessageCode.POLICY_GROUP_UNDEFINED.with(name, name, name, name));
+        }
+        return selector.kind() == PolicySelector.Kind.USER_GROUP && groups.containsKey(name)
+                ? Optional.of(MessageCode.POLICY_GROUP_PREFIXED.with(name, name))
+                : Optional.empty();
     }
 
     /**
@@ -191,7 +202,7 @@ public record AccessPolicy(
         return "rule " + (index + 1) + (name == null ? "" : " (" + name + ")");
     }
 
-    /** Returns the rules as nodes enforce them: without names, and with every group replaced by its members. */
+    /** Returns the rules without names, and with every group replaced by its members. */
     public List<AccessRule> expandedRules() {
         List<AccessRule> expanded = new ArrayList<>();
         for (AccessRule rule : rules) {
@@ -203,7 +214,10 @@ public record AccessPolicy(
         return expanded;
     }
 
-    /** Returns the given selectors with every group replaced by its members. */
+    /**
+     * Returns the given selectors with every group replaced by its members. Managers evaluate a service as a group with
+     * the name {@code service:NAME}, which they add to their copy of the policy.
+     */
     public List<PolicySelector> expandGroups(List<PolicySelector> selectors) {
         if (groups.isEmpty()) {
             return selectors;
@@ -211,6 +225,9 @@ public record AccessPolicy(
         return selectors.stream()
                 .flatMap(selector -> selector.kind() == PolicySelector.Kind.GROUP
                         ? groups.getOrDefault(selector.value(), List.of()).stream()
+                        : Stream.of(selector))
+                .flatMap(selector -> selector.kind() == PolicySelector.Kind.SERVICE
+                        ? groups.getOrDefault(selector.toString(), List.of(selector)).stream()
                         : Stream.of(selector))
                 .distinct()
                 .toList();

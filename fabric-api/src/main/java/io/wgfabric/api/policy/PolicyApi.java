@@ -56,10 +56,11 @@ public interface PolicyApi {
     PolicyApi ifMatch(String etag);
 
     /**
-     * Explains whether a connection is allowed.
+     * Explains whether a connection is allowed. If an end stands for several nodes, all connections between the active
+     * ones must be allowed, of which there may be at most 10,000.
      *
-     * @param from a node or an address
-     * @param to a node, an address, a subnet or {@code internet}
+     * @param from the name or ID of a node, the name of a service, an address, or a {@link PolicySelector}
+     * @param to the same forms, a subnet, {@code internet} or {@code self}
      * @param port such as {@code tcp/5432} or {@code icmp}
      */
     PolicyExplanation explain(String from, String to, String port);

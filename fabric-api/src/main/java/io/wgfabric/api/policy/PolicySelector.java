@@ -8,6 +8,7 @@ import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeOwner;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code role:manager}, {@code role:peer}, {@code role:device}: nodes with this role
  *   <li>{@code node:db-1}: the node with this name
  *   <li>{@code user:alice}: the nodes that this user owns, if the name is approved
+ *   <li>{@code user:*}: the nodes that have an owner
+ *   <li>{@code self}: the nodes that have the same owner as the source; valid only as a destination
+ *   <li>{@code service:orders}: the nodes that may be replicas of this service, because they have its tag
  *   <li>{@code group:engineering}: the nodes whose owner is in this group of the identity provider or application
  *   <li>{@code 192.168.7.0/24}, {@code 10.120.0.9}: nodes and routed subnets in this range
  *   <li>{@code internet}: destinations reached through an exit node
@@ -36,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code node:db-1.acme}: the node with this name
  * </ul>
  *
- * @param value the text after the colon for a tag, role, node, user or user group; the {@link Prefix} for a network; otherwise the whole
+ * @param value the text after the colon for a tag, role, node, service, user or user group; the {@link Prefix} for a network; otherwise the whole
  *     text
  * @param tenant the tenant among whose nodes the kind and value select, or {@code *} for all tenants; null for the nodes
  *     without a tenant
@@ -50,13 +54,26 @@ public record PolicySelector(
         ROLE,
         NODE,
         USER,
+        ANY_USER,
+        SELF,
         USER_GROUP,
+        SERVICE,
         NETWORK,
         GROUP
     }
 
     public static final PolicySelector ANY = new PolicySelector(Kind.ANY, "*");
     public static final PolicySelector INTERNET = new PolicySelector(Kind.INTERNET, "internet");
+    public static final PolicySelector ANY_USER = new PolicySelector(Kind.ANY_USER, "user:*");
+    public static final PolicySelector SELF = new PolicySelector(Kind.SELF, "self");
+
+    /** The selectors that have no variable part, by their text. */
+    private static final Map<String, PolicySelector> KEYWORDS =
+            Map.of(ANY.value, ANY, INTERNET.value, INTERNET, ANY_USER.value, ANY_USER, SELF.value, SELF);
+
+    /** Our equivalents of the autogroups in Tailscale's policy format. */
+    private static final Map<String, PolicySelector> AUTOGROUPS =
+            Map.of("member", ANY_USER, "self", SELF, "internet", INTERNET);
 
     private static final Pattern GROUP_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_-]{0,62}");
     private static final String MANAGER = "manager";
@@ -86,30 +103,29 @@ public record PolicySelector(
     /**
      * Parses a selector such as {@code tag:web} or {@code 192.168.7.0/24}.
      *
-     * @throws IllegalArgumentException if the text is not a valid selector
+     * @throws IllegalArgumentException if the text is not a valid selector, or could never match a node
      */
     public static PolicySelector parse(String text) {
-        if (text.equals(ANY.value)) {
-            return ANY;
-        }
-        if (text.equals(INTERNET.value)) {
-            return INTERNET;
+        PolicySelector keyword = KEYWORDS.get(text);
+        if (keyword != null) {
+            return keyword;
         }
         int colon = text.indexOf(':');
         String value = text.substring(colon + 1);
         return switch (colon < 0 ? "" : text.substring(0, colon)) {
-            case "tag" ->
-                new PolicySelector(
-                        Kind.TAG,
-                        requireValue(
-                                text,
-                                !value.isBlank()
-                                        && !isReservedTag(value)
-                                        && value.length() <= ClusterLimits.MAX_TAG_LENGTH));
-            case "node" -> of(NodeName.parse(value));
+            case "tag" -> parseTag(value);
+            case "node" -> of(NodeName.parse(withoutWildcard(value, "a tag")));
             case "tenant" -> parseTenant(value);
-            case "user" -> new PolicySelector(Kind.USER, requireValue(text, UserSyntax.isValidName(value)));
-            case "group" -> new PolicySelector(Kind.USER_GROUP, requireValue(text, UserSyntax.isValidGroup(value)));
+            case "service" -> new PolicySelector(Kind.SERVICE, new NodeName(withoutWildcard(value, "a tag")).label());
+            case "user" ->
+                new PolicySelector(
+                        Kind.USER,
+                        requireValue(text, UserSyntax.isValidName(withoutWildcard(value, "user:* or a group"))));
+            case "group" ->
+                new PolicySelector(
+                        Kind.USER_GROUP, requireValue(text, UserSyntax.isValidGroup(withoutWildcard(value, "user:*"))));
+            case "autogroup" ->
+                throw AUTOGROUPS.containsKey(value) ? misspelled(text, AUTOGROUPS.get(value)) : invalidFormat();
             case "role" ->
                 new PolicySelector(
                         Kind.ROLE,
@@ -119,6 +135,30 @@ public record PolicySelector(
                         ? new PolicySelector(Kind.GROUP, text)
                         : new PolicySelector(Kind.NETWORK, parseNetwork(text).toString());
         };
+    }
+
+    private static PolicySelector parseTag(String tag) {
+        // The length also bounds the recursion.
+        if (isReservedTag(tag) && tag.length() <= ClusterLimits.MAX_TAG_LENGTH) {
+            PolicySelector meant = parse(tag);
+            throw misspelled("tag:" + meant, meant);
+        }
+        if (!isValidTag(withoutWildcard(tag, "* or a common tag"))) {
+            throw invalidFormat();
+        }
+        return new PolicySelector(Kind.TAG, tag);
+    }
+
+    private static String withoutWildcard(String name, String alternative) {
+        if (name.contains("*")) {
+            throw new IllegalArgumentException(
+                    "invalid selector: a name cannot contain a wildcard; to select several nodes, use " + alternative);
+        }
+        return name;
+    }
+
+    private static IllegalArgumentException misspelled(String text, PolicySelector meant) {
+        return new IllegalArgumentException("invalid selector: " + text + " can never match; write " + meant);
     }
 
     private static PolicySelector parseTenant(String text) {
@@ -159,8 +199,9 @@ public record PolicySelector(
     /** Creates the exception for a malformed selector. It omits the input, which could be a misplaced secret. */
     private static IllegalArgumentException invalidFormat() {
         return new IllegalArgumentException(
-                "invalid selector: expected *, tag:NAME, node:NAME, user:NAME, group:NAME, role:manager, role:peer, role:device,"
-                        + " tenant:NAME, tenant:*, tenant:NAME/tag:NAME, an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
+                "invalid selector: expected *, tag:NAME, node:NAME, service:NAME, user:NAME, user:*, group:NAME, self,"
+                        + " role:manager, role:peer, role:device, tenant:NAME, tenant:*, tenant:NAME/tag:NAME,"
+                        + " an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
     }
 
     /**
@@ -177,7 +218,11 @@ public record PolicySelector(
 
     /** Returns the selector that has the given {@link #label}. */
     public static PolicySelector ofLabel(String label) {
-        return isOwnerLabel(label) ? parse(label) : new PolicySelector(Kind.TAG, label);
+        if (!isOwnerLabel(label)) {
+            return new PolicySelector(Kind.TAG, label);
+        }
+        return new PolicySelector(
+                label.startsWith("user:") ? Kind.USER : Kind.USER_GROUP, label.substring(label.indexOf(':') + 1));
     }
 
     /** Returns whether a {@link #label} names a user or a user group, and therefore cannot be a tag. */
@@ -185,9 +230,19 @@ public record PolicySelector(
         return label.startsWith("user:") || label.startsWith("group:");
     }
 
-    /** Returns whether a text cannot be a tag, because it would be mistaken for an owner or a tenant. */
+    /** Returns whether a text cannot be a tag, because it would be mistaken for an owner, a service or a tenant. */
     public static boolean isReservedTag(String text) {
-        return isOwnerLabel(text) || text.startsWith(TenantName.PREFIX);
+        return isOwnerLabel(text) || text.startsWith("service:") || text.startsWith(TenantName.PREFIX);
+    }
+
+    /**
+     * Returns whether a text has the syntax of a tag: 1 to {@value ClusterLimits#MAX_TAG_LENGTH} printable ASCII
+     * characters, without spaces and {@code *}. See also {@link #isReservedTag}.
+     */
+    public static boolean isValidTag(String text) {
+        return !text.isEmpty()
+                && text.length() <= ClusterLimits.MAX_TAG_LENGTH
+                && text.chars().allMatch(c -> c > ' ' && c < 0x7f && c != '*');
     }
 
     /**
@@ -228,6 +283,7 @@ public record PolicySelector(
             case TAG -> (tenant == null ? "" : TenantName.PREFIX + tenant + "/") + "tag:" + value;
             case ROLE -> "role:" + value;
             case NODE -> "node:" + value + (tenant == null ? "" : "." + tenant);
+            case SERVICE -> "service:" + value;
             case USER -> "user:" + value;
             case USER_GROUP -> "group:" + value;
             default -> value;

@@ -4,6 +4,7 @@ import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricException;
+import io.wgfabric.api.cluster.ClusterStatus.PolicyProblems;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.flows.FlowResult;
@@ -28,9 +29,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -102,6 +106,7 @@ public final class ApplyCommand extends AbstractApiCommand {
             requireRetainedAdmin(plan);
             prepareSecretsDir(steps);
             confirmation.require("Apply " + formatChangeCount(steps) + "?");
+            Set<String> failedBefore = failedTests().keySet();
             for (int completed = 0; completed < steps.size(); completed++) {
                 try {
                     execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
@@ -113,6 +118,13 @@ public final class ApplyCommand extends AbstractApiCommand {
                             e);
                 }
             }
+            // Tags and services can break a test of the policy, but the managers reject only a policy for that.
+            failedTests().forEach((assertion, failure) -> {
+                if (!failedBefore.contains(assertion)) {
+                    printer.note("Error: with these tags and services, the policy's " + failure);
+                    exitStatus = 1;
+                }
+            });
         }
         printer.printValue(
                 new ApplyResult(shouldApply, lines, plan.notes(), files, denied),
@@ -120,6 +132,16 @@ public final class ApplyCommand extends AbstractApiCommand {
                         ? "No changes.\n"
                         : formatChangeCount(steps) + (shouldApply ? " applied." : " planned; nothing was changed.")
                                 + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
+    }
+
+    /** Returns the messages of the active policy's failing tests by their assertion, without its number and example. */
+    private Map<String, String> failedTests() throws IOException {
+        PolicyProblems problems = client.api().cluster().status().policy();
+        Map<String, String> failures = new LinkedHashMap<>();
+        for (String failure : problems == null ? List.<String>of() : problems.failedTests()) {
+            failures.put(failure.replaceFirst("^test \\d+ failed: (.*? on \\S+) \\(.*", "$1"), failure);
+        }
+        return failures;
     }
 
     /** A failure is only a warning, because the new tags of thousands of nodes do not fit in one request. */

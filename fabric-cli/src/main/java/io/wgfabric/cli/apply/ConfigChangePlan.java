@@ -105,10 +105,13 @@ final class ConfigChangePlan {
         Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
         nodes.forEach((name, desired) -> planHub(name, desired, false));
         planRoutes(nodes);
-        // A name can move from a service to a DNS record, or the other way.
+        // A name can move from a service to a DNS record, or the other way. A record can also name a service.
         Optional.ofNullable(file.services()).ifPresent(this::planServiceRemovals);
-        Optional.ofNullable(file.dns()).ifPresent(this::planDns);
+        Optional.ofNullable(file.dns()).ifPresent(this::planRecordRemovals);
         orEmpty(file.services()).forEach(this::planService);
+        Set<String> services =
+                Objects.requireNonNullElse(file.services(), live.services).keySet();
+        Optional.ofNullable(file.dns()).ifPresent(dns -> planDns(dns, services));
         Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
         Optional.ofNullable(file.joinRules()).ifPresent(this::planJoinRules);
         Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
@@ -337,28 +340,37 @@ final class ConfigChangePlan {
         }
     }
 
-    private void planDns(DnsConfig desired) {
+    private void planRecordRemovals(DnsConfig desired) {
+        orEmpty(live.dns.records()).forEach((name, targets) -> {
+            if (!isRetained(name, desired)) {
+                addRequest("- record " + name + " " + targets, api -> api.dns().removeRecords(name));
+            }
+        });
+    }
+
+    /** Returns whether the file has all current records of a name. They can only be removed together. */
+    private boolean isRetained(String name, DnsConfig desired) {
+        return orEmpty(orEmpty(desired.records()).get(name))
+                .containsAll(orEmpty(orEmpty(live.dns.records()).get(name)));
+    }
+
+    private void planDns(DnsConfig desired, Set<String> services) {
         if (!desired.domain().equals(live.dns.domain())) {
             check(() -> requireUnreservedDomain(desired.domain()), "dns", "domain");
             addRequest("~ domain " + desired.domain(), api -> api.dns().setDomain(desired.domain()));
         }
         SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
-        Map<String, SortedSet<String>> retained = new TreeMap<>();
-        orEmpty(live.dns.records()).forEach((name, targets) -> {
-            if (orEmpty(records.get(name)).containsAll(targets)) {
-                retained.put(name, targets);
-            } else {
-                addRequest("- record " + name + " " + targets, api -> api.dns().removeRecords(name));
-            }
-        });
         List<DnsRecord> all = new ArrayList<>();
         records.forEach(
                 (name, targets) -> targets.forEach(target -> all.add(new DnsRecord(new DnsName(name), target))));
         all.stream()
-                .filter(record -> !orEmpty(retained.get(record.name().text())).contains(record.target()))
+                .filter(record -> !isRetained(record.name().text(), desired)
+                        || !orEmpty(orEmpty(live.dns.records())
+                                        .get(record.name().text()))
+                                .contains(record.target()))
                 // An SRV record can depend on an address record.
                 .sorted(Comparator.comparing(record -> record.type() == DnsRecordType.SRV))
-                .forEach(record -> addRecord(record, all));
+                .forEach(record -> addRecord(record, all, services));
         Map<String, List<Endpoint>> upstreams = new TreeMap<>(orEmpty(live.dns.upstreams()));
         upstreams.replaceAll((domain, servers) -> List.of());
         upstreams.putAll(orEmpty(desired.upstreams()));
@@ -378,7 +390,7 @@ final class ConfigChangePlan {
         });
     }
 
-    private void addRecord(DnsRecord record, List<DnsRecord> all) {
+    private void addRecord(DnsRecord record, List<DnsRecord> all, Set<String> services) {
         check(
                 () -> record.name().asNodeName().ifPresent(NodeName::requireUnreserved),
                 "dns",
@@ -386,7 +398,10 @@ final class ConfigChangePlan {
                 record.name().text());
         Optional<String> host = record.host().map(NodeName::text);
         host.ifPresent(this::recordGrant);
-        if (host.isPresent() && !live.nodes.containsKey(host.get()) && !record.refersToAddressIn(all)) {
+        if (host.isPresent()
+                && !live.nodes.containsKey(host.get())
+                && !services.contains(host.get())
+                && !record.refersToAddressIn(all)) {
             notes.add("DNS record " + record.name() + " is skipped: node " + host.get()
                     + " has not joined yet; apply again once it has");
         } else {

@@ -312,7 +312,8 @@ public final class AuditCommand extends AbstractApiCommand {
         @Option(
                 names = {"--subject", "--target"},
                 paramLabel = "NAME",
-                description = "Only entries that affect this object: an ID, or the name at that time.")
+                description =
+                        "Only entries that affect this object: an ID, the name at that time, or the nodes of a service or policy selector.")
         private @Nullable String subject;
 
         @Option(names = "--action", paramLabel = "ACTION", description = "Only this command, e.g. create-token.")

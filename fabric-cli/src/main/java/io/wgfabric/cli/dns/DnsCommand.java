@@ -6,6 +6,7 @@ import io.wgfabric.api.dns.DnsName;
 import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsRecordType;
+import io.wgfabric.api.services.ServiceInfo;
 import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
@@ -41,6 +42,12 @@ public final class DnsCommand {
                     table.row(
                             row.name() + "." + dns.domain(), row.type(), row.target(), row.node() ? "node" : "record");
                 }
+                for (ServiceInfo service : dns.services()) {
+                    String replicas = service.replicas().isEmpty()
+                            ? "no healthy replica"
+                            : TableCellFormatter.join(service.replicas());
+                    table.row(service.name() + "." + dns.domain(), "A, AAAA", replicas, "service");
+                }
                 for (DnsUpstream upstream : dns.upstreams()) {
                     table.row(upstream.domain(), "NS", TableCellFormatter.join(upstream.servers()), "upstream");
                 }
@@ -51,7 +58,7 @@ public final class DnsCommand {
 
     @Command(
             name = "add",
-            description = "Add a DNS record. Its name must differ from all node names.",
+            description = "Add a DNS record. Its name must differ from those of all nodes and services.",
             footer = {
                 "  fabric dns add db A 10.120.0.9",
                 "  fabric dns add www CNAME web-1",
@@ -74,7 +81,7 @@ public final class DnsCommand {
                 arity = "1..*",
                 paramLabel = "TARGET",
                 description =
-                        "IP address; node name (CNAME); priority, weight, port and the name of a node or address record (SRV); or text (TXT).")
+                        "IP address; name of a node or service (CNAME); priority, weight, port and the name of a node, service or address record (SRV); or text (TXT).")
         private List<String> target = List.of();
 
         @Override

@@ -1,19 +1,17 @@
 package io.wgfabric.cli.flows;
 
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricException;
-import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.flows.FlowQuery;
 import io.wgfabric.api.flows.FlowResult;
-import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.CliFabric;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.time.Instant;
-import java.util.Locale;
-import java.util.regex.Matcher;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,13 +29,14 @@ import picocli.CommandLine.Option;
             "  fabric flows --denied --since 15m"
         })
 public final class FlowsCommand extends AbstractApiCommand {
-    private static final Pattern DNS_NAME = Pattern.compile("([a-z0-9-]+)\\.([0-9.-]*[a-z][a-z0-9.-]*?)\\.?");
+    /** A name or ID, as opposed to an address or a selector. */
+    private static final Pattern NAME = Pattern.compile("(?!internet$)[0-9.-]*[a-z][a-z0-9.-]*");
 
     @Option(
             names = "--from",
             paramLabel = "SOURCE",
-            description = "Source as it was at that time: a node's name, DNS name or ID, an address or subnet, or a"
-                    + " policy selector such as tag:web or user:alice.")
+            description = "Source as it was at that time: the name of a node or service, a node ID, an address or"
+                    + " subnet, or a policy selector such as tag:web or user:alice.")
     private @Nullable String from;
 
     @Option(names = "--to", paramLabel = "DESTINATION", description = "Destination, in the same forms as --from.")
@@ -81,16 +80,9 @@ public final class FlowsCommand extends AbstractApiCommand {
 
     @Override
     protected void run() throws IOException {
-        var query = new FlowQuery(
-                from == null ? null : FlowQuery.parseSelector(unqualify(from, "node:")),
-                to == null ? null : FlowQuery.parseSelector(unqualify(to, "node:")),
-                port,
-                since,
-                until,
-                denied ? Boolean.FALSE : null,
-                reporter == null ? null : unqualify(reporter, ""),
-                limit);
-        FlowResult result = client.api().flows().query(query);
+        var query = new FlowQuery(from, to, port, since, until, denied ? Boolean.FALSE : null, reporter, limit);
+        Fabric api = client.api();
+        FlowResult result = api.flows().query(query);
         printer.print(
                 result,
                 flows -> flows.records().isEmpty()
@@ -99,46 +91,29 @@ public final class FlowsCommand extends AbstractApiCommand {
         if (result.truncated()) {
             printer.note("More flows may match; narrow the search, or raise --limit.");
         } else if (result.records().isEmpty() && printer.isTable()) {
-            warnOfUnknownNode(query.from());
-            warnOfUnknownNode(query.to());
-            warnOfUnknownNode(reporter == null ? null : PolicySelector.parse("node:" + query.reporter()));
+            Stream.of(from, to, reporter).filter(Objects::nonNull).forEach(name -> warnOfUnknown(api, name));
         }
         FlowFormatter.coverage(result).forEach(printer::note);
     }
 
-    /** Replaces a node's DNS name with a prefix and the node's name. Returns any other text unchanged. */
-    private String unqualify(String text, String prefix) throws IOException {
-        Matcher name = DNS_NAME.matcher(text.toLowerCase(Locale.ROOT));
-        if (!name.matches()) {
-            return text;
-        }
-        String domain = client.api().dns().get().domain();
-        String suffix = "." + domain;
-        String host = name.group(1) + "." + name.group(2);
-        if (host.endsWith(suffix)) {
-            return prefix + host.substring(0, host.length() - suffix.length());
-        }
-        // The name of a tenant's node has two labels.
-        if (name.group(2).contains(".")) {
-            throw new IllegalArgumentException(
-                    "a DNS name must have the form NODE." + domain + "; for any other host, use its address");
-        }
-        return prefix + host;
-    }
-
     /** Keeps a misspelled name from passing for proof that there was no connection. */
-    private void warnOfUnknownNode(@Nullable PolicySelector selector) throws IOException {
-        if (selector == null || selector.kind() != PolicySelector.Kind.NODE) {
+    private void warnOfUnknown(Fabric api, String text) {
+        String name = text.startsWith("node:") ? text.substring("node:".length()) : text;
+        if (!NAME.matcher(name).matches()) {
             return;
         }
-        String node = new NodeName(selector.value(), selector.tenant()).text();
         try {
-            var unused = client.api().nodes().get(node);
+            var unused = api.nodes().get(name);
         } catch (FabricException e) {
-            if (!CliFabric.hasStatus(e, HttpURLConnection.HTTP_NOT_FOUND)) {
+            if (e.type() != ProblemType.NODE_UNKNOWN) {
                 throw e;
             }
-            printer.note("No current node is named " + node + ". For a tag or a user, write tag:NAME or user:NAME.");
+            String label = name.split("\\.", 2)[0];
+            if (api.services().list().stream()
+                    .noneMatch(service -> service.name().text().equals(label))) {
+                printer.note(
+                        "No current node is named " + name + ". For a tag or a user, write tag:NAME or user:NAME.");
+            }
         }
     }
 }

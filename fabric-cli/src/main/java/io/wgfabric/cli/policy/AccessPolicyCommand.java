@@ -21,7 +21,6 @@ import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.RolloutOption;
 import io.wgfabric.manager.internal.policy.PolicyFile;
-import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
@@ -33,6 +32,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -85,12 +85,11 @@ public final class AccessPolicyCommand {
         private boolean force;
 
         YamlDocument read() throws IOException {
-            return StrictYamlParser.parse(
-                    input.file().read(PolicyFile.MAX_BYTES), input.file().toString(), "rules");
+            return PolicyFile.parseDocument(
+                    input.file().read(PolicyFile.MAX_BYTES), input.file().toString());
         }
 
         PolicyImpact send(YamlDocument document, boolean dryRun) throws IOException {
-            var unused = PolicyFile.read(document); // An invalid file is a usage error.
             Matcher comment = VERSION_COMMENT.matcher(document.text());
             String version = !force && comment.find() ? comment.group(1) : null;
             PolicyApi api = policyApi(version);
@@ -127,7 +126,7 @@ public final class AccessPolicyCommand {
     @Command(
             name = "set",
             description = {
-                "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
+                "Apply an access policy, unless it breaks one of its tests. Traffic that no rule allows is denied.",
                 FILE_FORMAT
             },
             footer = {"  fabric policy set -f policy.yaml --dry-run", "  fabric policy set -f policy.yaml"})
@@ -152,14 +151,17 @@ public final class AccessPolicyCommand {
     }
 
     private static String formatSummary(PolicyImpact effect) {
-        int tests = effect.tests();
-        return pluralize(effect.rules(), "rule") + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed")
-                + ".\n" + formatImpact(effect) + formatWarnings(effect);
+        String tests = ", " + pluralize(effect.tests(), "test")
+                + (effect.existingFailures().isEmpty() ? " passed" : "");
+        return pluralize(effect.rules(), "rule") + (effect.tests() == 0 ? "" : tests) + ".\n" + formatImpact(effect)
+                + formatWarnings(effect);
     }
 
     private static String formatWarnings(PolicyImpact effect) {
-        return effect.unmatchedSelectors().stream()
-                .map(selector -> "Warning: no node matches " + selector + ".\n")
+        return Stream.concat(
+                        effect.existingFailures().stream().map(failure -> failure + ", as it did before this change"),
+                        effect.unmatchedSelectors().stream().map(selector -> "no node matches " + selector))
+                .map(warning -> "Warning: " + warning + ".\n")
                 .collect(Collectors.joining());
     }
 
@@ -221,16 +223,23 @@ public final class AccessPolicyCommand {
     @Command(
             name = "explain",
             description = "Show whether a connection is allowed, and by which rule.",
-            footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
+            footer = {
+                "  fabric policy explain web-1 db-1 tcp/5432",
+                "  fabric policy explain user:alice service:orders tcp/443",
+                "  fabric policy explain web-1 192.168.7.9 icmp"
+            })
     static final class ExplainCommand extends AbstractApiCommand {
-        @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
+        @Parameters(
+                index = "0",
+                paramLabel = "FROM",
+                description =
+                        "Source: the name of a node or service, a node ID, an address, or a policy selector such as user:alice.")
         private String from = "";
 
         @Parameters(
                 index = "1",
                 paramLabel = "TO",
-                description = "Destination: a node name, ID or address, an address"
-                        + " or prefix in a routed subnet, or 'internet'.")
+                description = "Destination: the same forms as FROM, a routed subnet, 'internet' or 'self'.")
         private String to = "";
 
         @Parameters(

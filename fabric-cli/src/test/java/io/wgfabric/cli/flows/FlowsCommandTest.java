@@ -95,7 +95,12 @@ class FlowsCommandTest extends ClusterTestBase {
         assertFlows("flows --denied", "job web tcp/22");
         assertFlows("flows --until 1h");
         assertFlows("flows --to DB.fabric.internal. --reporter web.fabric.internal", "web db tcp/5432");
-        assertExitCode(2, CapturedCliResult.executeIn(root.resolve("m1"), "flows", "--to", "db.example.com"));
+        CapturedCliResult foreign = CapturedCliResult.executeIn(root.resolve("m1"), "flows", "--to", "db.example.com");
+        assertExitCode(1, foreign);
+        assertTrue(foreign.err().contains("NAME.fabric.internal"), foreign.err());
+        assertPrints("service set shop --tag web", "shop");
+        assertFlows("flows --to shop", "job web tcp/22");
+        assertFlows("flows --from service:shop", "web db tcp/5432");
         assertFlows("flows --port 22 --since 2000-01-31", "job web tcp/22");
         assertEquals(
                 "[tcp/53, udp/53]", FlowQuery.ALL.withPort("53").portRanges().toString());
@@ -137,7 +142,6 @@ class FlowsCommandTest extends ClusterTestBase {
         assertFlows("flows --from web", "web db tcp/22");
         assertPrints("flows", "tcp/5432 allowed own 3\n");
         assertPrints("policy set --dry-run " + write(POLICY), "would deny none of the recorded flows");
-        assertEquals(FlowQuery.ALL.withTo("node:db.acme"), FlowQuery.ALL.withTo("db.acme"));
     }
 
     @Test

@@ -59,6 +59,82 @@ class AccessPolicyCommandTest extends ClusterTestBase {
                 new LocalNodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, NodeRole.PEER, 1));
     }
 
+    private void assertPrints(int expectedExit, String command, String... texts) {
+        String output = run(expectedExit, command.split(" "));
+        for (String text : texts) {
+            assertTrue(output.contains(text), output);
+        }
+    }
+
+    @Test
+    void temporaryTagThatFailsATestDoesNotBlockOtherChanges() throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        for (String name : List.of("laptop", "db")) {
+            join(manager, name);
+        }
+        assertPrints(0, "node tag laptop +staff");
+        assertPrints(0, "node tag db +db");
+        String base = """
+                tests: [{from: "tag:staff", to: "tag:db", deny: [tcp/5432]}]
+                rules:
+                  - {name: admins, from: ["tag:db-admin"], to: ["tag:db"]}
+                """;
+        assertPrints(0, "policy set " + writePolicy(base + "  - {from: ['*'], to: ['*'], ports: [tcp/22]}"));
+        assertPrints(0, "node tag laptop +db-admin --for 2h --reason incident");
+        String failure = "test 1 failed: tag:staff can reach tag:db on tcp/5432"
+                + " (rule 1 (admins) matches laptop as tag:db-admin, and db as tag:db)";
+
+        assertPrints(0, "policy set " + writePolicy(base), "Applied", "Warning: " + failure);
+
+        assertPrints(0, "node tag m1 +staff");
+        assertPrints(
+                1,
+                "policy set " + writePolicy(base + "  - {from: ['tag:staff'], to: ['*']}"),
+                "rule 2 matches m1 as tag:staff");
+
+        assertPrints(0, "node tag laptop -db-admin");
+        assertPrints(0, "node approve laptop");
+        Path config = Files.writeString(root.resolve("cluster.yaml"), "nodes: {laptop: {tags: [staff, db-admin]}}");
+        assertPrints(1, "apply --yes -f " + config, "1 change applied", failure);
+    }
+
+    @Test
+    void everyCommandResolvesServicesAndSelectors() throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        for (String name : List.of("laptop", "desktop", "app-1", "app-2")) {
+            join(manager, name);
+        }
+        assertPrints(0, "token create --role peer --owner ann");
+        assertPrints(0, "node set-owner laptop ann");
+        assertPrints(0, "node set-owner desktop ann");
+        assertPrints(0, "node tag app-1 +app");
+        assertPrints(0, "node tag app-2 +app");
+        assertPrints(0, "service set orders --tag app");
+        assertPrints(0, "policy set " + writePolicy("""
+                groups: {people: ["user:*"]}
+                rules:
+                  - {from: [people], to: ["service:orders"], ports: [tcp/443]}
+                  - {from: [people], to: [self], ports: [tcp/22]}
+                """));
+
+        for (String service : List.of("orders", "service:orders", "orders.fabric.internal")) {
+            assertPrints(
+                    0,
+                    "policy explain user:ann " + service + " tcp/443",
+                    "allowed: all 4 connections",
+                    "no healthy replica");
+            assertPrints(0, "audit --subject " + service, "app-1", "app-2", "set-service");
+        }
+        assertPrints(0, "policy explain people self tcp/22", "allowed: all 2 connections");
+        assertPrints(0, "policy explain * app-1 tcp/443", "denied: 2 of 4 connections, such as from app-2 to app-1");
+        assertPrints(1, "policy explain user:ben orders tcp/443", "no node matches user:ben");
+        assertPrints(1, "policy explain app-1 self tcp/22", "has an owner");
+        assertPrints(1, "node show orders", "orders is a service");
+        assertPrints(0, "node access laptop", "self", "desktop", "app-1,app-2");
+        assertPrints(0, "dns add shop CNAME orders");
+        assertPrints(0, "dns list", "orders.fabric.internal", "no healthy replica", "shop.fabric.internal");
+    }
+
     /**
      * Tests that a credential file is updated with the addresses of new managers. It must keep working after the
      * manager that issued it is removed.

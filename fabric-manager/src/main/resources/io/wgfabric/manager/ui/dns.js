@@ -9,7 +9,7 @@ export const title = "DNS";
 export const description = "The names that nodes resolve in the overlay network.";
 
 const TYPES = [["", "A, AAAA or CNAME"], ["SRV", "SRV"], ["TXT", "TXT"]];
-const TARGET_HINTS = { "": "IP address or node name", SRV: "priority weight port node", TXT: "text" };
+const TARGET_HINTS = { "": "IP address, node or service", SRV: "priority weight port node", TXT: "text" };
 
 async function removeRecord(name, context) {
   if (await confirmDialog(`Remove ${name}?`, "This removes all records with this name.", "Remove", [], true)) {
@@ -41,11 +41,11 @@ export function mount(container, context) {
   container.append(...(context.canWrite ? [addRecordForm(context)] : []), rows);
   return {
     async update() {
-      const [dns, services] = await Promise.all([get("/v1/dns"), get("/v1/services")]);
+      const dns = await get("/v1/dns");
       const names = dns.names.sort((a, b) => a.node - b.node || byName(a, b));
       render(rows, table(`DNS records in ${dns.domain}`, ["Name", "Type", "Target", "Actions"], [
         ...dns.upstreams.map((rule) => [rule.domain, "upstream", copyableList(rule.servers), ""]),
-        ...services.items.map((service) => [service.name, "service",
+        ...dns.services.map((service) => [service.name, "service",
           `tag:${service.tag}: ${service.replicas.join(", ") || "no healthy replica"}`, ""]),
         ...names.map((row) => [row.node ? () => nodeLink(row.name) : row.name, row.type, () => copyable(row.target),
           context.canWrite && !row.node ? button("Remove", `${row.name} ${row.target}`, () => removeRecord(row.name, context), "danger") : ""]),

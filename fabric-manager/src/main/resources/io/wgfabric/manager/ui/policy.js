@@ -80,7 +80,10 @@ export function policyEditor(context) {
       return false;
     }
     render(preview, ...(denied ? deniedFlows(denied) : []));
-    const warnings = (impact.unmatchedSelectors ?? []).map((selector) => ` No node matches ${selector}.`).join("");
+    const warnings = [
+      ...(impact.existingFailures ?? []).map((failure) => ` As before this change, ${failure}.`),
+      ...(impact.unmatchedSelectors ?? []).map((selector) => ` No node matches ${selector}.`),
+    ].join("");
     output.className = `notice ${!valid ? "grave" : warnings ? "mild" : "good"}`;
     output.textContent = valid ? describeImpact(impact) + warnings : `Rejected: ${impact.failures.join("; ")}`;
     return denied;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
@@ -36,6 +37,11 @@ final class PolicyDifferentialTest {
     private static final String[] PROBED_PORTS = {"tcp/7", "tcp/80", "tcp/5432", "udp/5432"};
     private static final List<String> RULE_PORTS =
             List.of("tcp/80", "tcp/5432", "tcp/1-1024", "tcp", "udp/5000-6000", "udp", "icmp");
+
+    /** Every policy has these rules, whatever the random ones are. */
+    private static final List<String> OWNER_AND_SERVICE_RULES = List.of(
+            "{from: ['user:*'], to: [self], ports: [udp/5432]}",
+            "{from: ['user:*'], to: ['service:files'], ports: [tcp/80]}");
 
     @Nested
     final class ForwardingOffBeforehand extends Scenario {
@@ -66,6 +72,7 @@ final class PolicyDifferentialTest {
             super(forwarding, "network", "policies", "connections", "allowed");
             random = new Random(seed);
             change("mesh", "set", "--flow-logs", "on");
+            cluster.runCliJson("service", "set", "files", "--tag", "router");
             Stream.concat(members.stream(), Stream.of(site, office, stranger, guest, neighbor))
                     .forEach(source -> sources.put(source, source));
         }
@@ -155,13 +162,15 @@ final class PolicyDifferentialTest {
             for (int round = 0; round < ROUNDS; round++) {
                 flows.closeFlows();
                 removePolicy();
-                shuffleGroupsAndTags();
+                shuffleAttributes();
                 Map<Flow, String> queries = openAll();
                 flows.request(allowed(queries, new HashMap<>()));
 
-                String[] rules = Stream.concat(
+                String[] rules = Stream.of(
                                 Stream.of(fixedRules),
+                                OWNER_AND_SERVICE_RULES.stream(),
                                 Stream.generate(this::randomRule).limit(3 + random.nextInt(8)))
+                        .flatMap(Function.identity())
                         .toArray(String[]::new);
                 System.out.println("-Dpolicy.seed=" + SEED + ", " + name + ": " + List.of(rules));
                 setPolicy(rules);
@@ -238,7 +247,8 @@ final class PolicyDifferentialTest {
                     .toList();
         }
 
-        private void shuffleGroupsAndTags() {
+        private void shuffleAttributes() {
+            cluster.runCliJson("node", "set-owner", "phone", USERS.get(random.nextInt(USERS.size())));
             USERS.forEach(user -> setGroups(
                     user,
                     Stream.of("staff", "admins")
@@ -281,6 +291,8 @@ final class PolicyDifferentialTest {
                     "node:phone",
                     "user:alice",
                     "user:bob",
+                    "user:*",
+                    "service:files",
                     "group:staff",
                     "group:admins",
                     "tag:on-call",
@@ -293,7 +305,7 @@ final class PolicyDifferentialTest {
                 selectors.addAll(List.of(lan.v4(), Prefix.of(lan.v6(), 64)));
             }
             String from = pick(selectors);
-            selectors.addAll(List.of("internet", "internet", "internet", internet.v4()));
+            selectors.addAll(List.of("self", "self", "self", "internet", "internet", "internet", internet.v4()));
             return "{from: %s, to: %s%s}"
                     .formatted(from, pick(selectors), random.nextInt(4) == 0 ? "" : ", ports: " + pick(RULE_PORTS));
         }

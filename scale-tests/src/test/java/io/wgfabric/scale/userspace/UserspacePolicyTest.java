@@ -4,11 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.scale.policy.RecordedFlows;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,6 +133,33 @@ final class UserspacePolicyTest extends ThreePeerTestBase {
         awaitResult("unknown", app1, "resolve", app2);
         awaitResult("unknown", app2, "resolve", agent);
         cluster.manager().machine().awaitPing(app2.v4());
+    }
+
+    @Order(7)
+    @Test
+    void enforcesSelectorsOfOwnersAndServices() {
+        List.of("ann", "ben").forEach(user -> cluster.runCliJson("token", "create", "--role", "peer", "--owner", user));
+        cluster.runCliJson("service", "set", "files", "--tag", app2.name());
+        Runnable restriction = () ->
+                setPolicy(rule("user:*", "self", "tcp/5432, udp/5432"), rule("user:*", "service:files", "tcp/80"));
+        for (String topology : List.of("hub", "mesh")) {
+            flows.closeFlows();
+            removePolicy();
+            change("mesh", "set", "--topology", topology);
+            hasHub = topology.equals("hub");
+            // Each time, a different pair has the same owner.
+            NodeDriver partner = hasHub ? app2 : agent;
+            peers.forEach(
+                    peer -> change("node", "set-owner", peer.name(), peer == app1 || peer == partner ? "ann" : "ben"));
+            awaitConnected(pairs);
+            Set<NamespaceTestHost> own = Set.of(app1.host(), partner.host());
+            assertEnforced(
+                    "owners and services, " + topology,
+                    restriction,
+                    flow -> flow.port().first() == 5432
+                            ? own.contains(flow.client()) && own.contains(flow.server())
+                            : flow.server() == app2.host() && flow.port().protocol() == PortRange.Protocol.TCP);
+        }
     }
 
     /** Checks a restriction on flows that were established before it, and on new ones. */

@@ -179,17 +179,22 @@ final class DnsZone {
             return emptyIfNonTerminal(name);
         }
         if (all.size() == 1 && all.get(0) instanceof CNAMERecord alias) {
-            Stream<Record> addresses = recordsOf(alias.getTarget()).stream().filter(record -> record.getType() == type);
-            return Stream.concat(Stream.of(alias.withName(name)), addresses).toList();
+            return Stream.concat(Stream.of(alias.withName(name)), follow(alias, type, client, own))
+                    .toList();
         }
         // A CNAME must be the only record for its name, so flatten it if there are others.
         List<Record> answer = visible.stream()
                 .flatMap(record ->
-                        record instanceof CNAMERecord alias ? recordsOf(alias.getTarget()).stream() : Stream.of(record))
+                        record instanceof CNAMERecord alias ? follow(alias, type, client, own) : Stream.of(record))
                 .filter(record -> record.getType() == type)
                 .map(record -> record.withName(name))
                 .toList();
         return services.contains(owner) ? sample(answer, client.isLocal() ? own : List.of()) : answer;
+    }
+
+    /** Returns the records of the node or service that a visible alias names. */
+    private Stream<Record> follow(CNAMERecord alias, int type, DnsClient client, List<Address> own) {
+        return Stream.ofNullable(find(alias.getTarget(), type, client, own)).flatMap(List::stream);
     }
 
     /** Returns replicas in random order, which spreads the clients over them, but the reachable ones first. */
@@ -209,7 +214,7 @@ final class DnsZone {
                 && !services.contains(owner)
                 && recordsOf(owner).stream()
                         .map(DnsZone::targetOf)
-                        .allMatch(target -> target == null || exists(target));
+                        .allMatch(target -> target == null || (exists(target) && !services.contains(target)));
     }
 
     /** Returns the name itself if it exists, or else the only wildcard that can match it (RFC 4592 section 3.3.1). */
@@ -282,6 +287,9 @@ final class DnsZone {
             return owner == null || client.sees(owner, netmap);
         }
         Name target = targetOf(record);
+        if (target != null && services.contains(target)) {
+            return recordsOf(target).stream().anyMatch(replica -> hasVisibleTarget(replica, client));
+        }
         return target == null || (isVisible(target, client) && (record instanceof SRVRecord || nodeOf(target) != null));
     }
 

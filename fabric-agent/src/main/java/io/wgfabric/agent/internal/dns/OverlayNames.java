@@ -23,21 +23,10 @@ final class OverlayNames {
 
     /** Returns the addresses by relative host name, as a client with the given overlay addresses can use them. */
     static Map<String, List<Address>> of(Netmap netmap, List<Address> client) {
-        Map<String, List<Address>> nodes = new LinkedHashMap<>();
+        Map<String, List<Address>> hosts = new LinkedHashMap<>();
         netmap.members().stream()
                 .filter(OverlayNames::isPublished)
-                .forEach(member -> nodes.put(member.name().text(), addresses(netmap, member)));
-        Map<String, List<Address>> names = new LinkedHashMap<>(nodes);
-        for (DnsRecord record : records(netmap)) {
-            Address address = record.address();
-            if (!record.name().isHostName() || (address == null && record.type() != DnsRecordType.CNAME)) {
-                continue;
-            }
-            names.merge(
-                    record.name().text(),
-                    address == null ? nodes.getOrDefault(record.target(), List.of()) : List.of(address),
-                    OverlayNames::concat);
-        }
+                .forEach(member -> hosts.put(member.name().text(), addresses(netmap, member)));
         // A spoke does not know all replicas, so it leaves services to the DNS servers of the hubs.
         if (netmap.spoke() == null) {
             Member self = memberAt(netmap, client).orElse(null);
@@ -47,8 +36,19 @@ final class OverlayNames {
                             replica -> new SplittableRandom((client + " " + replica.id()).hashCode()).nextLong());
             for (Member replica : netmap.replicas().stream().sorted(order).toList()) {
                 replica.services()
-                        .forEach(service -> names.merge(service.text(), replica.addresses(), OverlayNames::concat));
+                        .forEach(service -> hosts.merge(service.text(), replica.addresses(), OverlayNames::concat));
             }
+        }
+        Map<String, List<Address>> names = new LinkedHashMap<>(hosts);
+        for (DnsRecord record : records(netmap)) {
+            Address address = record.address();
+            if (!record.name().isHostName() || (address == null && record.type() != DnsRecordType.CNAME)) {
+                continue;
+            }
+            names.merge(
+                    record.name().text(),
+                    address == null ? hosts.getOrDefault(record.target(), List.of()) : List.of(address),
+                    OverlayNames::concat);
         }
         names.replaceAll((name, addresses) -> usable(netmap, addresses, client));
         return names;

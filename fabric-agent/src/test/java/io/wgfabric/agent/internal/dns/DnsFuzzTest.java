@@ -72,6 +72,7 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
                 TestFixtures.prefixes("192.168." + number + ".0/24"),
                 null,
                 null,
+                null,
                 null);
     }
 

@@ -8,6 +8,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.DnsRecord;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodePublicKeys;
@@ -18,7 +20,8 @@ import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.Type;
 
 /** Tests the order in which a node's own programs get the replicas of a service. */
@@ -37,11 +40,13 @@ final class ReplicaOrderTest {
                 null,
                 null,
                 null,
-                number == 1 ? null : List.of(new NodeName("orders")));
+                number == 1 ? null : List.of(new NodeName("orders")),
+                null);
     }
 
-    @Test
-    void reachableReplicaComesFirst() {
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "alias"})
+    void reachableReplicaComesFirst(String name) {
         var rule = new AccessRule(
                 List.of(PolicySelector.parse("node:n1")), List.of(PolicySelector.parse("node:n30")), null);
         var netmap = new Netmap(
@@ -56,7 +61,7 @@ final class ReplicaOrderTest {
                 null,
                 null,
                 List.of(rule),
-                null,
+                new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("alias"), "orders")), List.of()),
                 null,
                 null,
                 null,
@@ -64,10 +69,15 @@ final class ReplicaOrderTest {
         List<Address> own = member(1).addresses();
         var zone = new DnsZone(netmap);
 
-        var answer = zone.find(zone.qualify("orders"), Type.A, DnsClient.host(Address.parse("127.0.0.1")), own);
-        List<Address> hosts = OverlayNames.of(netmap, own).getOrDefault("orders", List.of());
+        var answer = zone.find(zone.qualify(name), Type.A, DnsClient.host(Address.parse("127.0.0.1")), own);
+        List<Address> hosts = OverlayNames.of(netmap, own).getOrDefault(name, List.of());
 
-        assertEquals("10.0.0.30", Objects.requireNonNull(answer).get(0).rdataToString());
+        List<String> addresses = Objects.requireNonNull(answer).stream()
+                .filter(record -> record.getType() == Type.A)
+                .map(record -> record.rdataToString())
+                .toList();
+        assertEquals(DnsZone.MAX_REPLICAS, addresses.size());
+        assertEquals("10.0.0.30", addresses.get(0));
         assertEquals(Address.parse("10.0.0.30"), hosts.get(0));
     }
 }

@@ -78,6 +78,7 @@ class HostSettingsStoreTest {
                 null,
                 null,
                 null,
+                null,
                 null);
         return new Netmap(
                 ClusterId.of(1), 1, new Revision(1), 1420, List.of(Prefix.parse("10.0.0.0/24")), List.of(member));

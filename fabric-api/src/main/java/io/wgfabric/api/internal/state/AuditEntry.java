@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -135,13 +136,20 @@ public record AuditEntry(
 
     /** Returns whether this entry passes all filters of a query. */
     public boolean matches(AuditQuery query) {
+        return matches(query, Set.of());
+    }
+
+    /** Like {@link #matches(AuditQuery)}, but the query's subject also stands for these IDs and names. */
+    public boolean matches(AuditQuery query, Set<String> subjects) {
         return passes(query.action(), action::equals)
                 && passes(query.rejected(), rejected -> rejected == isRejection())
                 && passes(query.nodes(), nodes -> nodes == nodeLog)
                 && passes(query.since(), since -> !time.isBefore(since))
                 && passes(query.until(), time::isBefore)
                 && passes(query.actor(), name -> actorNames().anyMatch(name::equals))
-                && passes(query.subject(), name -> subjectNames().anyMatch(name::equals))
+                && passes(
+                        query.subject(),
+                        name -> subjectNames().anyMatch(own -> own.equals(name) || subjects.contains(own)))
                 && passes(query.text(), text -> contains(text.toLowerCase(Locale.ROOT)));
     }
 

@@ -7,9 +7,13 @@ import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,5 +72,21 @@ public record Cluster(
         return versions.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(versions.get(versions.size() - 1).policy());
+    }
+
+    /** Returns the {@link #accessPolicy} in the form to evaluate: {@linkplain #resolveServices with its services resolved}. */
+    public Optional<AccessPolicy> effectivePolicy() {
+        return accessPolicy().map(this::resolveServices);
+    }
+
+    /** Returns a policy in which each {@code service:NAME} expands to {@linkplain DnsSettings#resolveService its tag}. */
+    public AccessPolicy resolveServices(AccessPolicy policy) {
+        SortedMap<String, List<PolicySelector>> groups = new TreeMap<>(policy.groups());
+        policy.selectors()
+                .filter(selector -> selector.kind() == Kind.SERVICE)
+                .forEach(service -> groups.put(service.toString(), List.of(dns.resolveService(service))));
+        return groups.size() == policy.groups().size()
+                ? policy
+                : new AccessPolicy(groups, policy.rules(), policy.tests());
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A custom DNS record in the cluster's domain, in addition to the names of nodes. Immutable.
  *
  * @param target the data as in a zone file, of at most {@value #MAX_TARGET_LENGTH} characters. Its form determines the
- *     type: an IP address (A or AAAA), a node name (CNAME), {@code PRIORITY WEIGHT PORT HOST} (SRV), or double-quoted
+ *     type: an IP address (A or AAAA), the name of a node or service (CNAME), {@code PRIORITY WEIGHT PORT HOST} (SRV), or double-quoted
  *     strings of printable ASCII, in which a backslash escapes a quote or a backslash (TXT)
  */
 public record DnsRecord(DnsName name, String target) {

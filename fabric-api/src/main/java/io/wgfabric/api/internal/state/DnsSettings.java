@@ -4,6 +4,7 @@ import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.DomainFormat;
+import io.wgfabric.api.policy.PolicySelector;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +60,16 @@ public record DnsSettings(
                 && node.isActive()
                 && node.tenant() == null
                 && node.tags().contains(tag);
+    }
+
+    /**
+     * Returns the selector for the tag of an existing service, and any other selector unchanged. A rule for a service
+     * thus does not depend on health checks, which would cut the connections of a replica that is draining.
+     */
+    public PolicySelector resolveService(PolicySelector selector) {
+        String tag =
+                selector.kind() == PolicySelector.Kind.SERVICE ? services().get(new NodeName(selector.value())) : null;
+        return tag == null ? selector : new PolicySelector(PolicySelector.Kind.TAG, tag);
     }
 
     /** Returns the labels directly below the domain that have records below them, or an upstream server. */

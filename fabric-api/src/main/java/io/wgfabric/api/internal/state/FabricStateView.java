@@ -128,7 +128,7 @@ public interface FabricStateView {
     default Optional<AccessPolicy> policyBetween(@Nullable String first, @Nullable String second) {
         return first != null && first.equals(second)
                 ? Optional.of(tenant(first).map(Tenant::confinedPolicy).orElse(AccessPolicy.EMPTY))
-                : cluster().flatMap(Cluster::accessPolicy);
+                : cluster().flatMap(Cluster::effectivePolicy);
     }
 
     /** Returns all join tokens, ordered by ID. */

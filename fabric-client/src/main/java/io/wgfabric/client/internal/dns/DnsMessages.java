@@ -14,7 +14,7 @@ public final class DnsMessages {
      * A request to add a custom record to the cluster's DNS domain.
      *
      * @param name the record's name without the domain, such as {@code db}, {@code _ldap._tcp} or {@code *.apps}
-     * @param target an IP address (A or AAAA), a node name (CNAME), {@code PRIORITY WEIGHT PORT HOST} (SRV), or
+     * @param target an IP address (A or AAAA), the name of a node or service (CNAME), {@code PRIORITY WEIGHT PORT HOST} (SRV), or
      *     double-quoted strings (TXT)
      * @param type the record type; null to infer it from the target. With {@code TXT}, the target needs no quotes
      */

@@ -4,7 +4,6 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.devices.DeviceApi.DeviceImportPreview;
 import io.wgfabric.api.devices.DeviceApi.GatewayList;
@@ -34,6 +33,7 @@ import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
@@ -394,7 +394,8 @@ public final class DeviceService {
         List<String> names = spec.nodes();
         if (names != null) {
             return names.stream()
-                    .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(NodeName.parse(name)))
+                    .map(name -> new NodeResolver(view)
+                            .find(name)
                             .orElseThrow(() -> invalid("gateway node not found; see 'fabric node list'")))
                     .map(this::requireTunnel)
                     .toList();

@@ -51,7 +51,10 @@ public final class DnsHandler {
                 return unavailable;
             }
             NodeName host = record.host().orElse(null);
-            if (host != null && tx.ownerOf(host) == null && !record.refersToAddressIn(records)) {
+            if (host != null
+                    && tx.ownerOf(host) == null
+                    && !cluster.dns().services().containsKey(host)
+                    && !record.refersToAddressIn(records)) {
                 return rejected(SUBJECT, ProblemType.NODE_UNKNOWN, MessageCode.DNS_TARGET_NOT_FOUND, host);
             }
             if (!records.contains(record)) {

@@ -5,19 +5,26 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.nodes.NameGuard;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.services.ServiceHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Handles changes to the access policy and maintains its version history. */
 final class AccessPolicyHandler {
@@ -29,7 +36,8 @@ final class AccessPolicyHandler {
     static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
         AccessPolicy policy = command.policy();
         Cluster cluster = tx.requireCluster();
-        Optional<Message> error = policy == null ? Optional.empty() : policy.inputError();
+        Optional<Message> error =
+                policy == null ? Optional.empty() : policy.inputError().or(() -> mismatchError(tx, policy));
         if (error.isPresent()) {
             return rejected(SUBJECT, ProblemType.INVALID, error.get());
         }
@@ -52,5 +60,39 @@ final class AccessPolicyHandler {
                 ? MessageCode.POLICY_ABSENT.with()
                 : MessageCode.POLICY_RULE_COUNT.with(policy.rules().size());
         return accepted(SUBJECT, MessageCode.POLICY_SET, number, summary);
+    }
+
+    /** Checks only new selectors, because a node that takes a name later must not block changes to the policy. */
+    private static Optional<Message> mismatchError(StateTransaction tx, AccessPolicy policy) {
+        Set<PolicySelector> active = new TreeSet<>(tx.requireCluster()
+                .accessPolicy()
+                .orElse(AccessPolicy.EMPTY)
+                .selectors()
+                .toList());
+        return policy.selectors()
+                .filter(selector -> !active.contains(selector))
+                .flatMap(selector ->
+                        correction(tx, selector)
+                                .map(meant -> MessageCode.POLICY_SELECTOR_MISMATCH.with(selector, meant))
+                                .stream())
+                .findFirst();
+    }
+
+    /** Returns the right selector for a service that is selected as a node or the reverse, or a node selected by its ID. */
+    private static Optional<PolicySelector> correction(StateTransaction tx, PolicySelector selector) {
+        if (selector.kind() != Kind.NODE && selector.kind() != Kind.SERVICE) {
+            return Optional.empty();
+        }
+        NodeName name = new NodeName(selector.value(), selector.tenant());
+        if (tx.ownerOf(name) != null) {
+            return Optional.of(PolicySelector.of(name)).filter(meant -> !meant.equals(selector));
+        }
+        if (selector.kind() == Kind.NODE && ServiceHandler.serviceTags(tx).containsKey(name)) {
+            return Optional.of(new PolicySelector(Kind.SERVICE, name.label()));
+        }
+        return Optional.of(name.text())
+                .filter(NodeId::isValid)
+                .map(id -> tx.nodes().get(new NodeId(id)))
+                .map(node -> PolicySelector.of(node.name()));
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.policy;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
@@ -9,43 +10,43 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessPolicy.AccessTest;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Evaluates an access policy against a fixed set of nodes. Immutable. */
 public final class PolicyEvaluator {
-    /**
-     * The maximum number of node equivalence classes to analyze. Nodes that match the same rules form one class. More
-     * classes would take seconds.
-     */
-    private static final int MAX_NODE_CLASSES = 2_000;
+    /** The maximum number of {@link NodePairs.Group}s to compare. More would take seconds. */
+    private static final long MAX_GROUPS = 4_000_000;
 
     private static final String PLACEHOLDER = "policy-test-placeholder";
-
-    private static final List<PortRange> ALL_PORTS =
-            List.of(PortRange.parse("tcp"), PortRange.parse("udp"), PortRange.parse("icmp"));
 
     private final AccessPolicy policy;
     private final List<AccessRule> rules;
     private final Collection<TrafficSourceOrDestination> nodes;
 
-    /** Creates an evaluator for an access policy. The policy must have no {@link AccessPolicy#validationError}. */
+    /** Creates an evaluator for a valid access policy whose services are {@linkplain Cluster#resolveServices resolved}. */
     public PolicyEvaluator(AccessPolicy policy, Collection<TrafficSourceOrDestination> nodes) {
         this.policy = policy;
         rules = policy.expandedRules();
         this.nodes = List.copyOf(nodes);
+    }
+
+    /** Creates an evaluator for a valid access policy, with the services and active nodes of a cluster. */
+    public static PolicyEvaluator of(AccessPolicy policy, FabricStateView view) {
+        return new PolicyEvaluator(
+                view.cluster().map(cluster -> cluster.resolveServices(policy)).orElse(policy), activeNodes(view));
     }
 
     public AccessPolicy policy() {
@@ -75,8 +76,10 @@ public final class PolicyEvaluator {
      */
     public OptionalInt firstMatchingRule(
             TrafficSourceOrDestination from, TrafficSourceOrDestination to, PortRange ports, Collection<Node> routers) {
-        Predicate<PolicySelector> isDestination = selector ->
-                to.matches(selector) && !(selector.equals(PolicySelector.INTERNET) && isInApprovedSubnet(to, routers));
+        Predicate<PolicySelector> isDestination = selector -> selector.equals(PolicySelector.SELF)
+                ? to.hasSameOwner(from)
+                : to.matches(selector)
+                        && !(selector.equals(PolicySelector.INTERNET) && isInApprovedSubnet(to, routers));
         return IntStream.range(0, rules.size())
                 .filter(i -> from.matches(rules.get(i).from())
                         && rules.get(i).to().stream().anyMatch(isDestination)
@@ -90,155 +93,246 @@ public final class PolicyEvaluator {
                 .anyMatch(route -> route.length() > 0 && end.prefixes().stream().anyMatch(route::contains));
     }
 
-    /** Runs the policy's tests and returns one message per failure. */
-    public List<String> runTests() {
-        List<String> failures = new ArrayList<>();
-        int number = 0;
-        for (AccessTest test : policy.tests()) {
-            number++;
-            String failed = "test " + number + " failed: " + test.from();
-            List<TrafficSourceOrDestination> from = resolve(test.from());
-            List<TrafficSourceOrDestination> to = resolve(test.to());
-            for (PortRange ports : test.allow()) {
-                if (!isAllowed(from, to, ports, true)) {
-                    failures.add(failed + " cannot reach " + test.to() + " on " + ports);
-                }
-            }
-            for (PortRange ports : test.deny()) {
-                if (isAllowed(from, to, ports, false)) {
-                    failures.add(failed + " can reach " + test.to() + " on " + ports);
-                }
-            }
+    /**
+     * The messages of the tests that fail.
+     *
+     * @param failures those that reject the policy
+     * @param existingFailures those that the previous policy has too, and that this one does not make worse. They arise
+     *     when nodes join or get other tags, and must not block a change that tightens the policy
+     */
+    public record TestResults(List<String> failures, List<String> existingFailures) {}
+
+    /** One port range of a test. */
+    private record Assertion(PolicySelector from, PolicySelector to, PortRange ports, boolean isAllow) {
+        static Stream<Assertion> of(AccessTest test) {
+            return Stream.concat(
+                    test.allow().stream().map(ports -> new Assertion(test.from(), test.to(), ports, true)),
+                    test.deny().stream().map(ports -> new Assertion(test.from(), test.to(), ports, false)));
         }
-        return failures;
+
+        boolean failsFor(NodePairs.Group pairs) {
+            return isAllow
+                    ? !ports.isCoveredBy(pairs.ports())
+                    : pairs.ports().stream().anyMatch(ports::overlaps);
+        }
+
+        /** Returns whether the assertion fails on a port on which it held under the previous rules. */
+        boolean getsWorseFor(NodePairs.Group pairs) {
+            List<PortRange> larger = isAllow ? pairs.previousPorts() : pairs.ports();
+            List<PortRange> smaller = isAllow ? pairs.ports() : pairs.previousPorts();
+            return larger.stream()
+                    .filter(ports::overlaps)
+                    .map(range -> new PortRange(
+                            ports.protocol(),
+                            Math.max(ports.first(), range.first()),
+                            Math.min(ports.last(), range.last())))
+                    .anyMatch(range -> !range.isCoveredBy(smaller));
+        }
     }
 
-    /** Returns the nodes or subnets that an ACL selector matches. A selector without a match yields a placeholder. */
-    private List<TrafficSourceOrDestination> resolve(PolicySelector selector) {
+    /**
+     * Runs the policy's tests.
+     *
+     * @param previous the policy that this one replaces, with its services resolved; null to count every failure as new
+     */
+    public TestResults runTests(@Nullable AccessPolicy previous) {
+        AccessPolicy old = Objects.requireNonNullElse(previous, AccessPolicy.EMPTY);
+        Set<Assertion> known = old.tests().stream().flatMap(Assertion::of).collect(Collectors.toSet());
+        List<AccessRule> oldRules = old.expandedRules();
+        var results = new TestResults(new ArrayList<>(), new ArrayList<>());
+        for (int i = 0; i < policy.tests().size(); i++) {
+            String prefix = "test " + (i + 1) + " failed: ";
+            for (Assertion assertion : Assertion.of(policy.tests().get(i)).toList()) {
+                var check = new Check(assertion, oldRules);
+                Optional<NodePairs.Group> failed = check.firstFailure();
+                Optional<NodePairs.Group> worse =
+                        failed.isPresent() && known.contains(assertion) ? check.firstRegression(old) : failed;
+                worse.or(() -> failed)
+                        .map(pairs -> prefix + describe(assertion, pairs))
+                        .ifPresent(worse.isPresent() ? results.failures()::add : results.existingFailures()::add);
+            }
+        }
+        return results;
+    }
+
+    /** Searches the pairs of nodes for which one assertion fails. */
+    private final class Check {
+        private final Assertion assertion;
+        private final NodePairs pairs;
+        private final List<PolicySelector> from;
+        private final List<PolicySelector> to;
+
+        Check(Assertion assertion, List<AccessRule> oldRules) {
+            this.assertion = assertion;
+            Predicate<AccessRule> isRelevant =
+                    rule -> NodePairs.portsOf(rule).stream().anyMatch(assertion.ports()::overlaps);
+            pairs = new NodePairs(
+                    rules.stream().filter(isRelevant).toList(),
+                    oldRules.stream().filter(isRelevant).toList());
+            from = policy.expandGroups(List.of(assertion.from()));
+            to = policy.expandGroups(List.of(assertion.to()));
+        }
+
+        Optional<NodePairs.Group> firstFailure() {
+            return failures(from, to, false).findFirst();
+        }
+
+        /**
+         * Finds a failure that the previous policy did not have: for a new member of a group, or on a new port. A denial
+         * is checked for placeholders too, so that a new rule cannot hide behind a temporary tag of every current node.
+         */
+        Optional<NodePairs.Group> firstRegression(AccessPolicy old) {
+            List<PolicySelector> addedFrom = new ArrayList<>(from);
+            addedFrom.removeAll(Set.copyOf(old.expandGroups(List.of(assertion.from()))));
+            List<PolicySelector> addedTo = new ArrayList<>(to);
+            addedTo.removeAll(Set.copyOf(old.expandGroups(List.of(assertion.to()))));
+            return failures(addedFrom, to, false)
+                    .findFirst()
+                    .or(() -> failures(from, addedTo, false).findFirst())
+                    .or(() -> failures(from, to, !assertion.isAllow())
+                            .filter(assertion::getsWorseFor)
+                            .findFirst());
+        }
+
+        private Stream<NodePairs.Group> failures(
+                List<PolicySelector> sourceSelectors, List<PolicySelector> targetSelectors, boolean withPlaceholders) {
+            List<TrafficSourceOrDestination> sources = resolve(sourceSelectors, withPlaceholders);
+            List<TrafficSourceOrDestination> targets = resolve(targetSelectors, withPlaceholders);
+            Stream<NodePairs.Group> groups =
+                    assertion.isAllow() ? pairs.between(sources, targets) : pairs.connected(sources, targets);
+            return Stream.concat(
+                            groups,
+                            targetSelectors.contains(PolicySelector.SELF)
+                                    ? ownPairs(sourceSelectors, sources)
+                                    : Stream.empty())
+                    .filter(assertion::failsFor);
+        }
+
+        private Stream<NodePairs.Group> ownPairs(
+                List<PolicySelector> selectors, List<TrafficSourceOrDestination> sources) {
+            List<TrafficSourceOrDestination> owned = sources.stream().anyMatch(source -> source.owner() != null)
+                    ? sources
+                    : selectors.stream()
+                            .flatMap(PolicyEvaluator::placeholder)
+                            .map(source -> source.withOwner(PLACEHOLDER))
+                            .toList();
+            // A placeholder stands for the other nodes of its owner too.
+            return pairs.between(
+                            owned,
+                            Stream.concat(nodes.stream(), owned.stream())
+                                    .distinct()
+                                    .toList())
+                    .filter(NodePairs.Group::hasSameOwner);
+        }
+    }
+
+    /** Names two nodes for which an assertion fails, and the rule and selectors that connect them. */
+    private String describe(Assertion assertion, NodePairs.Group pairs) {
+        NodePairs.Pair pair = pairs.example();
+        String source = nameOf(pair.source(), assertion.from());
+        String target = nameOf(pair.target(), assertion.to());
+        String failure = assertion.from() + (assertion.isAllow() ? " cannot reach " : " can reach ") + assertion.to()
+                + " on " + assertion.ports();
+        if (assertion.isAllow()) {
+            return failure + " (no rule allows it from " + source + " to " + target + ")";
+        }
+        int rule = IntStream.range(0, rules.size())
+                .filter(i -> pair.source().mayReach(pair.target(), rules.get(i))
+                        && NodePairs.portsOf(rules.get(i)).stream().anyMatch(assertion.ports()::overlaps))
+                .findFirst()
+                .orElseThrow();
+        PolicySelector from = rules.get(rule).from().stream()
+                .filter(pair.source()::matches)
+                .findFirst()
+                .orElseThrow();
+        PolicySelector to = rules.get(rule).to().stream()
+                .filter(pair.target()::matches)
+                .findFirst()
+                .orElse(PolicySelector.SELF);
+        return failure + " (" + policy.describeRule(rule) + " matches " + describeMatch(source, from) + ", and "
+                + describeMatch(target, to) + ")";
+    }
+
+    private static String describeMatch(String name, PolicySelector selector) {
+        return name.equals(selector.toString()) ? name : name + " as " + selector;
+    }
+
+    private String nameOf(TrafficSourceOrDestination end, PolicySelector selector) {
+        return nodes.contains(end) ? String.valueOf(end.name()) : selector.toString();
+    }
+
+    /** Returns the nodes or subnets that expanded selectors match. A selector without a match always yields a placeholder. */
+    private List<TrafficSourceOrDestination> resolve(List<PolicySelector> selectors, boolean withPlaceholders) {
         List<TrafficSourceOrDestination> endpoints = new ArrayList<>();
-        for (PolicySelector member : policy.expandGroups(List.of(selector))) {
-            List<TrafficSourceOrDestination> matchingNodes =
-                    nodes.stream().filter(node -> node.matches(member)).toList();
-            endpoints.addAll(matchingNodes.isEmpty() ? List.of(placeholder(member)) : matchingNodes);
+        for (PolicySelector selector : selectors) {
+            List<TrafficSourceOrDestination> matching =
+                    nodes.stream().filter(node -> node.matches(selector)).toList();
+            endpoints.addAll(matching);
+            if (withPlaceholders || matching.isEmpty()) {
+                placeholder(selector).forEach(endpoints::add);
+            }
         }
         return endpoints;
     }
 
-    private static TrafficSourceOrDestination placeholder(PolicySelector selector) {
+    private static Stream<TrafficSourceOrDestination> placeholder(PolicySelector selector) {
         String tenant = selector.tenant();
-        if (tenant != null) {
-            String label = selector.kind() == PolicySelector.Kind.NODE ? selector.value() : PLACEHOLDER;
-            return new TrafficSourceOrDestination(
-                    new NodeName(label, tenant.equals("*") ? PLACEHOLDER : tenant),
-                    NodeRole.PEER,
-                    selector.label() == null ? Set.of() : Set.of(selector.label()),
-                    List.of());
+        NodeName name = null;
+        if (tenant != null || selector.kind() == Kind.NODE) {
+            name = new NodeName(
+                    selector.kind() == Kind.NODE ? selector.value() : PLACEHOLDER,
+                    "*".equals(tenant) ? PLACEHOLDER : tenant);
         }
+        Set<String> labels = selector.label() == null ? Set.of() : Set.of(selector.label());
         return switch (selector.kind()) {
-            case TAG, USER, USER_GROUP ->
-                new TrafficSourceOrDestination(
-                        null, NodeRole.PEER, Set.of(Objects.requireNonNull(selector.label())), List.of());
-            case NODE ->
-                new TrafficSourceOrDestination(new NodeName(selector.value()), NodeRole.PEER, Set.of(), List.of());
-            case ROLE -> new TrafficSourceOrDestination(null, selector.role(), Set.of(), List.of());
-            case NETWORK -> TrafficSourceOrDestination.of(selector.prefix());
-            case INTERNET -> new TrafficSourceOrDestination(null, null, Set.of(), List.of());
-            case ANY, GROUP -> new TrafficSourceOrDestination(null, NodeRole.PEER, Set.of(), List.of());
+            case ANY, TAG, NODE, GROUP -> Stream.of(node(name, NodeRole.PEER, labels));
+            case USER, USER_GROUP, ANY_USER ->
+                Stream.of(node(null, NodeRole.PEER, labels).withOwner(selector.toString()));
+            case SERVICE -> Stream.of(node(null, NodeRole.PEER, Set.of(selector.toString())));
+            case ROLE -> Stream.of(node(null, selector.role(), labels));
+            case NETWORK -> Stream.of(TrafficSourceOrDestination.of(selector.prefix()));
+            case INTERNET -> Stream.of(node(null, null, labels));
+            case SELF -> Stream.empty();
         };
     }
 
-    /**
-     * Returns whether the policy allows the given traffic. A partial match suffices unless {@code requireAll} is set.
-     */
-    private boolean isAllowed(
-            List<TrafficSourceOrDestination> from,
-            List<TrafficSourceOrDestination> to,
-            PortRange ports,
-            boolean requireAll) {
-        List<AccessRule> relevantRules = rules.stream()
-                .filter(rule -> orAll(rule.ports().orElse(null)).stream().anyMatch(ports::overlaps))
-                .toList();
-        Set<BitSet> sources = distinctMatches(relevantRules, from, true);
-        Set<BitSet> targets = distinctMatches(relevantRules, to, false);
-        if (!requireAll) {
-            return sources.stream().anyMatch(source -> targets.stream().anyMatch(source::intersects));
-        }
-        return sources.stream()
-                .allMatch(source -> targets.stream()
-                        .allMatch(target -> ports.isCoveredBy(allowedPorts(relevantRules, source, target))));
+    private static TrafficSourceOrDestination node(
+            @Nullable NodeName name, @Nullable NodeRole role, Set<String> labels) {
+        return new TrafficSourceOrDestination(name, role, labels, List.of(), null);
     }
-
-    private static Set<BitSet> distinctMatches(
-            List<AccessRule> rules, List<TrafficSourceOrDestination> ends, boolean asSource) {
-        return ends.stream().map(end -> matchingRules(rules, end, asSource)).collect(Collectors.toSet());
-    }
-
-    private static List<PortRange> orAll(@Nullable List<PortRange> ports) {
-        return ports == null ? ALL_PORTS : ports;
-    }
-
-    /**
-     * Returns the indexes of the rules that match an endpoint. {@code asSource} selects whether to match each rule's
-     * source or its destination.
-     */
-    private static BitSet matchingRules(List<AccessRule> rules, TrafficSourceOrDestination endpoint, boolean asSource) {
-        BitSet matches = new BitSet(rules.size());
-        for (int i = 0; i < rules.size(); i++) {
-            AccessRule rule = rules.get(i);
-            matches.set(i, endpoint.matches(asSource ? rule.from() : rule.to()));
-        }
-        return matches;
-    }
-
-    /** A group of nodes that match the same ACL rules. This holds for both the old and the new policy. */
-    private record EquivalentNodeGroup(
-            BitSet newSourceRules, BitSet newTargetRules, BitSet oldSourceRules, BitSet oldTargetRules) {}
 
     /**
      * Computes the connectivity changes between the previous policy and this policy. Returns null if that is too
      * costly. A null {@code previous} policy allowed all traffic.
      */
     public @Nullable ConnectivityChange impactComparedTo(@Nullable AccessPolicy previous) {
-        List<AccessRule> oldRules = previous == null
-                ? List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null))
-                : previous.expandedRules();
-        Map<EquivalentNodeGroup, Integer> classSizes = new HashMap<>();
-        for (TrafficSourceOrDestination node : nodes) {
-            EquivalentNodeGroup nodeClass = new EquivalentNodeGroup(
-                    matchingRules(rules, node, true),
-                    matchingRules(rules, node, false),
-                    matchingRules(oldRules, node, true),
-                    matchingRules(oldRules, node, false));
-            classSizes.merge(nodeClass, 1, Integer::sum);
-        }
-        if (classSizes.size() > MAX_NODE_CLASSES) {
+        var pairs = new NodePairs(
+                rules,
+                Objects.requireNonNullElse(previous, AccessPolicy.EMPTY.allowAllPorts("*", "*"))
+                        .expandedRules());
+        List<TrafficSourceOrDestination> all = List.copyOf(nodes);
+        if (pairs.countGroups(all, all) > MAX_GROUPS) {
             return null;
         }
-        long newlyDenied = 0;
-        long newlyAllowed = 0;
-        for (Map.Entry<EquivalentNodeGroup, Integer> from : classSizes.entrySet()) {
-            for (Map.Entry<EquivalentNodeGroup, Integer> to : classSizes.entrySet()) {
-                boolean same = from.getKey().equals(to.getKey());
-                long pairs = (long) from.getValue() * (same ? to.getValue() - 1 : to.getValue());
-                List<PortRange> newPorts = allowedPorts(
-                        rules, from.getKey().newSourceRules(), to.getKey().newTargetRules());
-                List<PortRange> oldPorts = allowedPorts(
-                        oldRules, from.getKey().oldSourceRules(), to.getKey().oldTargetRules());
-                newlyDenied += covers(newPorts, oldPorts) ? 0 : pairs;
-                newlyAllowed += covers(oldPorts, newPorts) ? 0 : pairs;
-            }
-        }
-        return new ConnectivityChange((long) nodes.size() * (nodes.size() - 1), newlyDenied, newlyAllowed);
+        ConnectivityChange any = changeOf(pairs.between(all, all));
+        ConnectivityChange loops = changeOf(all.stream().flatMap(node -> pairs.between(List.of(node), List.of(node))));
+        return new ConnectivityChange(
+                any.pairs() - loops.pairs(),
+                any.newlyDenied() - loops.newlyDenied(),
+                any.newlyAllowed() - loops.newlyAllowed());
     }
 
-    private static List<PortRange> allowedPorts(List<AccessRule> rules, BitSet sourceRules, BitSet targetRules) {
-        BitSet both = (BitSet) sourceRules.clone();
-        both.and(targetRules);
-        return both.stream()
-                .boxed()
-                .flatMap(i -> orAll(rules.get(i).ports().orElse(null)).stream())
-                .distinct()
-                .toList();
+    private static ConnectivityChange changeOf(Stream<NodePairs.Group> groups) {
+        return groups.map(group -> new ConnectivityChange(
+                        group.size(),
+                        covers(group.ports(), group.previousPorts()) ? 0 : group.size(),
+                        covers(group.previousPorts(), group.ports()) ? 0 : group.size()))
+                .reduce(
+                        new ConnectivityChange(0, 0, 0),
+                        (a, b) -> new ConnectivityChange(
+                                a.pairs() + b.pairs(),
+                                a.newlyDenied() + b.newlyDenied(),
+                                a.newlyAllowed() + b.newlyAllowed()));
     }
 
     private static boolean covers(List<PortRange> allowed, List<PortRange> ranges) {

@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.policy;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -34,7 +35,7 @@ public final class PolicyStore {
     }
 
     /**
-     * Submits a policy if it is valid and passes its tests, and returns the number of the new version.
+     * Submits a policy if it is valid and breaks none of its tests, and returns the number of the new version.
      *
      * @param locate adds the position in the policy's file to the message of a failed test
      */
@@ -54,8 +55,10 @@ public final class PolicyStore {
         policy.inputError().ifPresent(error -> {
             throw RequestExecutor.rejection(ProblemType.INVALID, error.toString());
         });
-        List<String> failures = new PolicyEvaluator(policy, PolicyEvaluator.activeNodes(view))
-                .runTests().stream().map(locate).toList();
+        AccessPolicy active = view.cluster().flatMap(Cluster::effectivePolicy).orElse(null);
+        List<String> failures = PolicyEvaluator.of(policy, view).runTests(active).failures().stream()
+                .map(locate)
+                .toList();
         if (!failures.isEmpty()) {
             throw RequestExecutor.rejection(
                     ProblemType.INVALID,

@@ -162,9 +162,7 @@ public final class TokenHandler {
             if (PolicySelector.isReservedTag(tag)) {
                 return MessageCode.TAG_RESERVED.with();
             }
-            if (tag.isEmpty()
-                    || tag.length() > ClusterLimits.MAX_TAG_LENGTH
-                    || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+            if (!PolicySelector.isValidTag(tag)) {
                 return MessageCode.TAG_INVALID.with(ClusterLimits.MAX_TAG_LENGTH);
             }
         }

@@ -638,7 +638,8 @@ public final class GoldenFileFixtures {
                 null,
                 null,
                 NODE,
-                null);
+                null,
+                "u-0123456789abcdef0123456789abcdef");
         netmaps.put(
                 "netmap-1-devices",
                 new Netmap(
@@ -750,7 +751,8 @@ public final class GoldenFileFixtures {
                 routes,
                 tags,
                 null,
-                tags == null ? null : List.of(SERVICE));
+                tags == null ? null : List.of(SERVICE),
+                null);
     }
 
     private static Netmap netmap() {

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -95,7 +96,8 @@ class PolicyEvaluatorTest {
 
     @Test
     void rejectsInvalidPolicyWithActionableError() {
-        for (String invalid : List.of("tag:", "role:mgmt", "web 1", "10.0.0.0/40", "Web", "")) {
+        for (String invalid : List.of(
+                "tag:", "role:mgmt", "web 1", "10.0.0.0/40", "Web", "", "tag:tenant:a/".repeat(4_000) + "tag:x")) {
             assertThrows(IllegalArgumentException.class, () -> PolicySelector.parse(invalid), invalid);
         }
         for (String invalid : List.of("5432", "tcp/", "tcp/70000", "tcp/9-8", "icmp/8", "sctp/1")) {
@@ -117,7 +119,9 @@ class PolicyEvaluatorTest {
     }
 
     private static List<String> failures(AccessTest test, AccessRule... rules) {
-        return new PolicyEvaluator(new AccessPolicy(new TreeMap<>(), List.of(rules), List.of(test)), NODES).runTests();
+        return new PolicyEvaluator(new AccessPolicy(new TreeMap<>(), List.of(rules), List.of(test)), NODES)
+                .runTests(null)
+                .failures();
     }
 
     private static AccessTest test(String from, String to, @Nullable String allow, @Nullable String deny) {
@@ -133,10 +137,11 @@ class PolicyEvaluatorTest {
         AccessRule web = rule("tag:web", "tag:db", "tcp/5432");
         assertEquals(List.of(), failures(test("tag:web", "tag:db", "tcp/5432", "tcp/22"), web));
         assertEquals(
-                List.of("test 1 failed: * cannot reach tag:db on tcp/5432"),
+                List.of("test 1 failed: * cannot reach tag:db on tcp/5432 (no rule allows it from m1 to db-1)"),
                 failures(test("*", "tag:db", "tcp/5432", null), web));
         assertEquals(
-                List.of("test 1 failed: * can reach tag:db on tcp/1-65535"),
+                List.of(
+                        "test 1 failed: * can reach tag:db on tcp/1-65535 (rule 1 matches web-1 as tag:web, and db-1 as tag:db)"),
                 failures(test("*", "tag:db", null, "tcp/1-65535"), web));
         assertEquals(List.of(), failures(test("tag:laptop", "node:new-1", null, "tcp"), web));
         AccessRule low = rule("tag:web", "*", "tcp/1-1000");
@@ -144,11 +149,85 @@ class PolicyEvaluatorTest {
                 List.of(),
                 failures(test("tag:web", "tag:db", "tcp/900-1100", null), low, rule("*", "*", "tcp/1001-2000")));
         assertEquals(
-                List.of("test 1 failed: tag:web cannot reach tag:db on tcp/900-1100"),
+                List.of(
+                        "test 1 failed: tag:web cannot reach tag:db on tcp/900-1100 (no rule allows it from web-1 to db-1)"),
                 failures(test("tag:web", "tag:db", "tcp/900-1100", null), low, rule("*", "*", "tcp/1002-2000")));
         assertEquals(
-                List.of("test 1 failed: tag:laptop can reach tag:db on tcp/22"),
+                List.of(
+                        "test 1 failed: tag:laptop can reach tag:db on tcp/22 (rule 1 matches tag:laptop, and db-1 as *)"),
                 failures(test("tag:laptop", "tag:db", null, "tcp/22"), rule("tag:laptop", "*")));
+    }
+
+    @Test
+    void onlyAChangeThatMakesATestWorseIsRejected() {
+        AccessPolicy active = policy(rule("tag:blue", "tag:db", "tcp/5432"), rule("*", "tag:web", "tcp/80"))
+                .expectDenied("*", "tag:db", "tcp/5000-6000")
+                .expectAllowed("*", "*", "tcp/80");
+        BiConsumer<AccessPolicy, List<Integer>> assertCounts = (next, expected) -> {
+            PolicyEvaluator.TestResults results = new PolicyEvaluator(next, NODES).runTests(active);
+            assertEquals(
+                    expected,
+                    List.of(
+                            results.failures().size(),
+                            results.existingFailures().size()),
+                    results::toString);
+        };
+
+        assertCounts.accept(active, List.of(0, 2));
+        assertCounts.accept(active.allow("tag:db", "tag:web", "tcp/22"), List.of(0, 2));
+        assertCounts.accept(active.withoutRules(rule -> rule.from().equals(selectors("tag:blue"))), List.of(0, 1));
+        // Another node, another port, lost access, and a new test.
+        assertCounts.accept(active.allow("role:manager", "tag:db", "tcp/5432"), List.of(1, 1));
+        assertCounts.accept(active.allow("tag:blue", "tag:db", "tcp/5433"), List.of(1, 1));
+        assertCounts.accept(active.withoutRules(rule -> rule.from().equals(selectors("*"))), List.of(1, 1));
+        assertCounts.accept(active.expectDenied("tag:web", "tag:db", "tcp/5432"), List.of(1, 2));
+    }
+
+    @Test
+    void existingFailureDoesNotHideANewRuleOrGroupMember() {
+        // The only web server has the tag "blue" for a while.
+        AccessPolicy active = policy(rule("tag:blue role:manager", "tag:db"))
+                .withGroup("untrusted", "tag:web")
+                .expectDenied("untrusted", "tag:db", "tcp/5432");
+
+        for (AccessPolicy next : List.of(
+                active.allowAllPorts("tag:web", "tag:db"), active.withGroup("untrusted", "tag:web", "role:manager"))) {
+            assertEquals(
+                    1,
+                    new PolicyEvaluator(next, NODES).runTests(active).failures().size(),
+                    next::toString);
+        }
+    }
+
+    @Test
+    void testOfSelfChecksSomethingEvenIfNoSourceHasAnOwner() {
+        assertEquals(1, failures(test("tag:db", "self", "tcp/22", null)).size());
+        assertEquals(List.of(), failures(test("tag:db", "self", "tcp/22", null), rule("*", "self")));
+    }
+
+    @Test
+    void selfCountsOnlyThePairsOfOneOwner() {
+        List<TrafficSourceOrDestination> nodes = List.of(
+                node("a1", NodeRole.PEER, 1, "user:ann").withOwner("ann"),
+                node("a2", NodeRole.DEVICE, 2, "user:ann").withOwner("ann"),
+                node("b1", NodeRole.PEER, 3, "user:ben").withOwner("ben"),
+                DB);
+        AccessPolicy own = policy(rule("*", "self", "tcp/22"));
+
+        assertEquals(
+                new PolicyEvaluator.ConnectivityChange(12, 0, 2),
+                new PolicyEvaluator(own, nodes).impactComparedTo(AccessPolicy.EMPTY));
+        AccessPolicy tested = own.expectAllowed("user:*", "self", "tcp/22")
+                .expectAllowed("user:future", "self", "tcp/22")
+                .expectDenied("user:ann", "user:ben", "tcp/22")
+                .expectDenied("user:future", "user:*", "tcp/22")
+                .expectAllowed("user:*", "user:*", "tcp/22")
+                .expectDenied("user:ann", "self", "tcp/22");
+        assertEquals(
+                List.of(
+                        "test 5 failed: user:* cannot reach user:* on tcp/22 (no rule allows it from a1 to b1)",
+                        "test 6 failed: user:ann can reach self on tcp/22 (rule 1 matches a1 as *, and a2 as self)"),
+                new PolicyEvaluator(tested, nodes).runTests(null).failures());
     }
 
     @Test

@@ -14,8 +14,12 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.AuditLogCursor;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.audit.ChangeFeed;
+import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -25,7 +29,10 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** REST endpoints for the audit log. */
 public final class AuditResource {
@@ -57,7 +64,10 @@ public final class AuditResource {
                         .describedAs("Returns the retained audit log entries that match all given filters.")
                         .query("text", String.class, "Text that the entry contains, ignoring case.")
                         .query("actor", String.class, "ID of the actor, or its name at that time.")
-                        .query("subject", String.class, "ID of an affected object, or its name at that time.")
+                        .query(
+                                "subject",
+                                String.class,
+                                "ID of an affected object, its name at that time, or a selector of nodes such as user:alice.")
                         .query("action", String.class, "Name of the command, such as create-token.")
                         .query("rejected", boolean.class, "Return only rejections, or none. Default: all outcomes.")
                         .query("nodes", boolean.class, "Search only the node log, or only the main log. Default: both.")
@@ -134,8 +144,9 @@ public final class AuditResource {
         AuditQuery query = parseQuery(exchange);
         support.respondToRead(exchange, read -> {
             List<AuditEntry> all = read.view().mergedAudit().toList();
+            Set<String> subjects = query.subject() == null ? Set.of() : subjectsOf(query.subject(), read.view());
             List<AuditEntry> matches =
-                    all.stream().filter(entry -> entry.matches(query)).toList();
+                    all.stream().filter(entry -> entry.matches(query, subjects)).toList();
             List<AuditEntry> remaining = matches.stream()
                     .filter(entry -> entry.revision().number() < before)
                     .toList();
@@ -148,6 +159,28 @@ public final class AuditResource {
                     all.stream().map(AuditEntry::action).distinct().sorted().toList(),
                     read.staleFlag());
         });
+    }
+
+    /** Returns the IDs of the current and recently removed nodes that a text selects, and the user or service that it names. */
+    private static Set<String> subjectsOf(String text, FabricStateView view) {
+        NodeResolver.Selection selection;
+        try {
+            selection = new NodeResolver(view).resolve(text);
+        } catch (IllegalArgumentException e) {
+            // A token, a pool or another subject that is not a node.
+            return Set.of();
+        }
+        Stream<String> nodes = Stream.concat(
+                        view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
+                .filter(selection::matches)
+                .map(node -> node.id().text());
+        PolicySelector written = selection.written();
+        Stream<String> named = switch (written.kind()) {
+            case USER -> view.user(written.value()).stream().map(User::id);
+            case SERVICE -> Stream.of(written.value());
+            default -> Stream.empty();
+        };
+        return Stream.concat(nodes, named).collect(Collectors.toSet());
     }
 
     private static AuditQuery parseQuery(RestExchange exchange) {

@@ -26,6 +26,7 @@ import io.wgfabric.client.internal.dns.DnsMessages.SetDomainRequest;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
+import io.wgfabric.core.internal.services.ServiceRegistry;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -87,7 +88,7 @@ public final class DnsResource {
                         .map(address -> new DnsRecord(node.name(), address.toString()))
                         .forEach(record -> names.add(row(record, true))));
         dns.records().forEach(record -> names.add(row(record, false)));
-        return new DnsInfo(dns.domain(), names, dns.upstreams(), stale);
+        return new DnsInfo(dns.domain(), names, ServiceRegistry.describe(view), dns.upstreams(), stale);
     }
 
     private static DnsNameInfo row(DnsRecord record, boolean node) {

@@ -52,7 +52,7 @@ public final class FlowResource {
                         .query(
                                 "from",
                                 String.class,
-                                "Source as it was at the time: a node's name or ID, or a selector such as tag:web.")
+                                "Source as it was at the time: the name of a node or service, a node ID, or a selector such as tag:web.")
                         .query("to", String.class, "Destination, in the same form as 'from'.")
                         .query("port", String.class, "Destination ports, such as tcp/5432, udp, or 53 for TCP and UDP.")
                         .query("since", Instant.class, "Return the connections at or after this time.")
@@ -81,15 +81,15 @@ public final class FlowResource {
 
     private void query(RestExchange exchange) {
         FlowQuery query = validated(() -> new FlowQuery(
-                parameter(exchange, "from", FlowQuery::parseSelector),
-                parameter(exchange, "to", FlowQuery::parseSelector),
+                exchange.queryParam("from"),
+                exchange.queryParam("to"),
                 exchange.queryParam("port"),
                 parameter(exchange, "since", Instant::parse),
                 parameter(exchange, "until", Instant::parse),
                 parameter(exchange, "allowed", text -> exchange.booleanParam("allowed")),
                 exchange.queryParam("reporter"),
                 exchange.numberParam("limit", FlowQuery.ALL.limit(), 1, FlowQuery.MAX_LIMIT)));
-        support.respondAsync(exchange, flows.query(query));
+        support.respondAsync(exchange, validated(() -> flows.query(query)));
     }
 
     private static <T> @Nullable T parameter(RestExchange exchange, String name, Function<String, T> parser) {

@@ -1,11 +1,14 @@
 package io.wgfabric.manager.internal.flows;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.flows.FlowQuery;
 import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.nodes.NodeResolver;
+import io.wgfabric.core.internal.nodes.NodeResolver.Selection;
 import io.wgfabric.manager.internal.flows.FlowBatch.Flow;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
@@ -40,6 +43,9 @@ final class FlowSearch {
     private final SegmentStore store;
     private final List<Segment> segments;
     private final FlowQuery query;
+    private final @Nullable Selection from;
+    private final @Nullable Selection to;
+    private final @Nullable String reporter;
     private final List<PortRange> ports;
     private final FlowStore.@Nullable Filter filter;
     private final long since;
@@ -55,9 +61,45 @@ final class FlowSearch {
     private DropCounter drops = new DropCounter();
     private int parsedLength;
 
-    FlowSearch(SegmentStore store, FlowQuery query, FlowStore.@Nullable Filter filter) {
+    /** A query whose names and selectors are resolved. */
+    record Resolved(
+            FlowQuery query,
+            @Nullable Selection from,
+            @Nullable Selection to,
+            @Nullable String reporter) {
+        /** @throws IllegalArgumentException if a name or selector is invalid */
+        static Resolved of(FlowQuery query, NodeResolver resolver) {
+            Selection reporter = resolve(query.reporter(), resolver);
+            if (reporter != null && reporter.written().kind() != PolicySelector.Kind.NODE) {
+                throw new IllegalArgumentException("'reporter' must be the name or ID of a node");
+            }
+            return new Resolved(
+                    query,
+                    resolve(query.from(), resolver),
+                    resolve(query.to(), resolver),
+                    reporter == null
+                            ? null
+                            : new NodeName(
+                                            reporter.written().value(),
+                                            reporter.written().tenant())
+                                    .text());
+        }
+
+        private static @Nullable Selection resolve(@Nullable String text, NodeResolver resolver) {
+            Selection selection = text == null ? null : resolver.resolve(text);
+            if (selection != null && selection.selectors().contains(PolicySelector.SELF)) {
+                throw new IllegalArgumentException("'self' cannot select flows; write user:NAME for both ends");
+            }
+            return selection;
+        }
+    }
+
+    FlowSearch(SegmentStore store, Resolved resolved, FlowStore.@Nullable Filter filter) {
         this.store = store;
-        this.query = query;
+        query = resolved.query();
+        from = resolved.from();
+        to = resolved.to();
+        reporter = resolved.reporter();
         this.filter = filter;
         ports = query.portRanges();
         totals = new FlowTotals(query.limit());
@@ -112,7 +154,6 @@ final class FlowSearch {
     }
 
     private void visit(FlowBatch batch, BiConsumer<Header, Row> visitor) {
-        String reporter = query.reporter();
         boolean wanted = reporter == null
                 || reporter.equals(
                         NodeId.isValid(reporter)
@@ -136,27 +177,20 @@ final class FlowSearch {
     private boolean matches(Flow flow) {
         return (query.allowed() == null || query.allowed() == flow.allowed())
                 && (query.port() == null || flow.isToAnyOf(ports))
-                && matches(query.to(), flow.destination(), destinations)
-                && matches(query.from(), flow.source(), sources)
+                && matches(to, flow.destination(), destinations)
+                && matches(from, flow.source(), sources)
                 && (filter == null || matches(filter, flow));
     }
 
-    private boolean matches(@Nullable PolicySelector selector, String json, Map<String, Boolean> cache) {
-        if (selector == null) {
+    private boolean matches(@Nullable Selection selection, String json, Map<String, Boolean> cache) {
+        if (selection == null) {
             return true;
         }
         // This runs for every row, so it avoids the lambda of computeIfAbsent.
         Boolean matches = cache.get(json);
         if (matches == null) {
             FlowRecord.Party party = party(json);
-            boolean hasId = selector.kind() == PolicySelector.Kind.NODE
-                    && party.node() != null
-                    && party.node().text().equals(selector.value());
-            // In a policy, an address never matches the node of a tenant, but a search must find it.
-            boolean hasAddress = selector.kind() == PolicySelector.Kind.NETWORK
-                    && selector.prefix().contains(party.address());
-            matches =
-                    hasId || hasAddress || TrafficSourceOrDestination.of(party).matches(selector);
+            matches = selection.matches(party.node(), TrafficSourceOrDestination.of(party));
             cache.put(json, matches);
         }
         return matches;

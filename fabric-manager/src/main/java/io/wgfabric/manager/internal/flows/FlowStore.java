@@ -6,6 +6,7 @@ import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
+import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.wire.FlowReport;
@@ -98,10 +99,15 @@ public final class FlowStore implements AutoCloseable {
         return query(query, null);
     }
 
-    /** Returns the records that match both a query and a filter, such as the flows that a new policy would deny. */
+    /**
+     * Returns the records that match both a query and a filter, such as the flows that a new policy would deny.
+     *
+     * @throws IllegalArgumentException if the query has an invalid name or selector
+     */
     public CompletionStage<FlowResult> query(FlowQuery query, @Nullable Filter filter) {
+        var resolved = FlowSearch.Resolved.of(query, new NodeResolver(fabric.view()));
         return worker(isEnabled() || Files.exists(directory))
-                .map(open -> open.query(query, filter, isEnabled()))
+                .map(open -> open.query(resolved, filter, isEnabled()))
                 .orElseGet(() ->
                         CompletableFuture.completedFuture(new FlowResult(List.of(), false, 0, List.of(), history())));
     }

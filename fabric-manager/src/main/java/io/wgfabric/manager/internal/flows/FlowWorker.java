@@ -2,7 +2,6 @@ package io.wgfabric.manager.internal.flows;
 
 import io.micrometer.core.instrument.util.NamedThreadFactory;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.flows.FlowQuery;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Node;
@@ -244,7 +243,7 @@ final class FlowWorker implements AutoCloseable {
         return "cannot use " + directory + ": " + failure.getMessage();
     }
 
-    CompletableFuture<FlowResult> query(FlowQuery query, FlowStore.@Nullable Filter filter, boolean enabled) {
+    CompletableFuture<FlowResult> query(FlowSearch.Resolved query, FlowStore.@Nullable Filter filter, boolean enabled) {
         try {
             return CompletableFuture.supplyAsync(
                     () -> {

@@ -277,7 +277,7 @@ final class ReportEnricher {
     private List<String> groups(NodeOwner owner) {
         List<String> groups = new ArrayList<>(owner.groups());
         int chars = groups.stream().mapToInt(String::length).sum();
-        AccessPolicy policy = likely.cluster().flatMap(Cluster::accessPolicy).orElse(null);
+        AccessPolicy policy = likely.cluster().flatMap(Cluster::effectivePolicy).orElse(null);
         if (chars > MAX_GROUP_CHARS && policy != null) {
             Set<String> mentioned = policy.expandedRules().stream()
                     .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))

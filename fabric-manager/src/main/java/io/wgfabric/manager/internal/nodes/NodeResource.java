@@ -23,8 +23,6 @@ import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.CommandRejectedException;
-import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -48,6 +46,7 @@ import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.nodes.NodeCommands.RenewNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.SetIpv6;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.nodes.NodeService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.routes.RouteFailoverPlanner;
@@ -559,9 +558,7 @@ public final class NodeResource {
     }
 
     public static Node find(FabricStateView view, String idOrName) {
-        Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
-        return node.orElseThrow(() -> new CommandRejectedException(
-                new CommandRejection(ProblemType.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
+        return new NodeResolver(view).require(idOrName);
     }
 
     /** Finds a removed node by ID or name. Returns the latest match, or empty if a current node has that name. */
@@ -569,19 +566,11 @@ public final class NodeResource {
         if (NodeId.isValid(idOrName)) {
             return view.removedNode(new NodeId(idOrName));
         }
-        return findByName(view, idOrName).isPresent()
+        return new NodeResolver(view).find(idOrName).isPresent()
                 ? Optional.empty()
                 : view.removedNodes().stream()
                         .filter(removed -> removed.node().name().text().equals(idOrName))
                         .reduce((older, newer) -> newer);
-    }
-
-    private static Optional<Node> findByName(FabricStateView view, String idOrName) {
-        try {
-            return view.node(NodeName.parse(idOrName));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
     }
 
     private void joinPlain(RestExchange exchange) {

@@ -247,8 +247,10 @@ public final class OutageDetector {
                 .flatMap(AccessPolicy::grantingSelectors)
                 .distinct()
                 .filter(selector -> selector.kind() != PolicySelector.Kind.GROUP)
-                .filter(selector -> before.stream().anyMatch(node -> node.matches(selector)))
-                .filter(selector -> after.stream().noneMatch(node -> node.matches(selector)))
+                .filter(selector -> before.stream()
+                        .anyMatch(node -> node.matches(cluster.dns().resolveService(selector))))
+                .filter(selector -> after.stream()
+                        .noneMatch(node -> node.matches(cluster.dns().resolveService(selector))))
                 .forEach(selector -> add(
                         POLICY,
                         "no node matches " + selector + " in the access policy",

@@ -55,7 +55,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +96,7 @@ public final class AccessPolicyResource {
                         .returns(PolicyStatus.class),
                 route(PUT, "/v1/policy", this::set, ADMIN)
                         .named(ApiTag.POLICY, "setPolicy")
-                        .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
+                        .describedAs("Sets the access policy, unless it breaks one of its embedded tests." + ALSO_YAML)
                         .accepts(AccessPolicy.class)
                         .conditional()
                         .returns(PolicyImpact.class),
@@ -116,11 +115,14 @@ public final class AccessPolicyResource {
                 route(GET, "/v1/policy/explain", this::explain, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "explainConnection")
                         .describedAs("Explains whether a connection is allowed, and by which rule.")
-                        .requiredQuery("from", String.class, "Source of the connection: a node name, ID or address.")
+                        .requiredQuery(
+                                "from",
+                                String.class,
+                                "Source: the name of a node or service, a node ID, an address, or a selector such as user:alice.")
                         .requiredQuery(
                                 "to",
                                 String.class,
-                                "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
+                                "Destination: the same forms as 'from', a routed subnet, 'internet' or 'self'.")
                         .requiredQuery("port", PortRange.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
                         .returns(PolicyExplanation.class),
                 route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
@@ -134,7 +136,7 @@ public final class AccessPolicyResource {
     }
 
     private static Optional<AccessPolicy> activePolicy(FabricStateView view) {
-        return view.cluster().flatMap(Cluster::accessPolicy);
+        return view.cluster().flatMap(Cluster::effectivePolicy);
     }
 
     private Optional<String> unfilteredReason(Node node) {
@@ -204,7 +206,7 @@ public final class AccessPolicyResource {
         var destination = TrafficSourceOrDestination.of(to);
         return from.id().equals(to.id())
                 || view.policyBetween(from.tenant(), to.tenant()).orElse(ALLOW_ALL).expandedRules().stream()
-                        .anyMatch(rule -> source.matches(rule.from()) && destination.matches(rule.to()));
+                        .anyMatch(rule -> source.mayReach(destination, rule));
     }
 
     private void showNodeAccess(RestExchange exchange) {
@@ -214,38 +216,34 @@ public final class AccessPolicyResource {
             Node node = NodeResource.find(view, idOrName);
             return new NodeAccess(
                     activePolicy(view).isPresent(),
-                    ruleAccess(view, node, AccessRule::to, AccessRule::from),
-                    ruleAccess(view, node, AccessRule::from, AccessRule::to));
+                    ruleAccess(view, node, /* inbound= */ true),
+                    ruleAccess(view, node, /* inbound= */ false));
         });
     }
 
-    private static List<RuleAccess> ruleAccess(
-            FabricStateView view,
-            Node node,
-            Function<AccessRule, List<PolicySelector>> ownSide,
-            Function<AccessRule, List<PolicySelector>> otherSide) {
+    private static List<RuleAccess> ruleAccess(FabricStateView view, Node node, boolean inbound) {
         Stream<AccessPolicy> policies = Stream.concat(
                 Stream.of(activePolicy(view).orElse(ALLOW_ALL)),
                 view.tenant(node.tenant()).map(Tenant::confinedPolicy).stream());
-        return policies.flatMap(policy -> ruleAccess(view, policy, node, ownSide, otherSide).stream())
+        return policies.flatMap(policy -> ruleAccess(view, policy, node, inbound).stream())
                 .toList();
     }
 
-    private static List<RuleAccess> ruleAccess(
-            FabricStateView view,
-            AccessPolicy policy,
-            Node node,
-            Function<AccessRule, List<PolicySelector>> ownSide,
-            Function<AccessRule, List<PolicySelector>> otherSide) {
+    private static List<RuleAccess> ruleAccess(FabricStateView view, AccessPolicy policy, Node node, boolean inbound) {
         List<AccessRule> rules = policy.expandedRules();
         List<TrafficSourceOrDestination> all = PolicyEvaluator.activeNodes(view);
         var self = TrafficSourceOrDestination.of(node);
         return IntStream.range(0, rules.size())
-                .filter(i -> node.isActive() && self.matches(ownSide.apply(rules.get(i))))
+                .filter(i -> node.isActive()
+                        && (inbound
+                                ? self.isDestinationOf(rules.get(i).to(), self)
+                                : self.matches(rules.get(i).from())))
                 .mapToObj(i -> {
-                    List<PolicySelector> selectors = otherSide.apply(rules.get(i));
+                    AccessRule rule = rules.get(i);
+                    List<PolicySelector> selectors = inbound ? rule.from() : rule.to();
                     List<NodeName> names = all.stream()
-                            .filter(other -> !other.equals(self) && other.matches(selectors))
+                            .filter(other -> !other.equals(self)
+                                    && (inbound ? other.mayReach(self, rule) : self.mayReach(other, rule)))
                             .map(other -> Objects.requireNonNull(other.name()))
                             .sorted()
                             .toList();
@@ -300,12 +298,14 @@ public final class AccessPolicyResource {
 
     private static PolicyImpact impact(PolicyFile file, @Nullable AccessPolicy previous, FabricStateView view) {
         AccessPolicy policy = file.policy();
-        PolicyEvaluator check = new PolicyEvaluator(policy, PolicyEvaluator.activeNodes(view));
+        PolicyEvaluator check = PolicyEvaluator.of(policy, view);
+        PolicyEvaluator.TestResults results = check.runTests(previous);
         PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
         return new PolicyImpact(
                 policy.rules().size(),
                 policy.tests().size(),
-                check.runTests().stream().map(file::locate).toList(),
+                results.failures().stream().map(file::locate).toList(),
+                results.existingFailures(),
                 PolicyProblemDetector.unmatchedSelectors(policy, view),
                 change == null ? null : change.pairs(),
                 change == null ? null : change.newlyDenied(),
@@ -340,6 +340,7 @@ public final class AccessPolicyResource {
                     .filter(version -> version.number() == number - 1)
                     .findFirst()
                     .map(PolicyVersion::policy)
+                    .map(view.cluster().orElseThrow()::resolveServices)
                     .orElse(null);
             return impact(PolicyFile.of(policy), previous, view);
         });

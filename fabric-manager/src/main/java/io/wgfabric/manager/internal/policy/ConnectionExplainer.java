@@ -2,21 +2,27 @@ package io.wgfabric.manager.internal.policy;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicyApi.PolicyExplanation;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
+import io.wgfabric.core.internal.nodes.NodeResolver;
+import io.wgfabric.core.internal.nodes.NodeResolver.Selection;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
-import io.wgfabric.manager.internal.nodes.NodeResource;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
@@ -25,23 +31,59 @@ import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Predicts whether the overlay delivers a connection, and says why. It considers what the agents' packet filters do: the
  * rules of the access policy, the approved and declined routes, and the traffic that is always allowed. It knows
- * nothing of the hosts' own firewalls, or of paths outside the overlay. An instance evaluates a single view.
+ * nothing of the hosts' own firewalls, or of paths outside the overlay. An instance evaluates a single view, and is not
+ * thread-safe.
  */
 public final class ConnectionExplainer {
     private static final List<PortRange> GATEWAY_DNS = List.of(PortRange.parse("udp/53"), PortRange.parse("tcp/53"));
 
+    private static final int MAX_CONNECTIONS = 10_000;
+
     private final FabricStateView view;
+    private final NodeResolver resolver;
+    private final NodeVisibility visibility;
+    private final Map<Optional<String>, Optional<ExpandedPolicy>> policies = new HashMap<>();
     private final NodePresenceTracker presence;
     private final Netmap netmap;
+
+    private record ExpandedPolicy(AccessPolicy policy, List<AccessRule> rules) {}
+
+    /** A node, or else an address, a subnet or the internet. */
+    private record End(
+            String text, @Nullable Node node, @Nullable Prefix range) {
+        static End of(Node node) {
+            return new End(node.name().text(), node, null);
+        }
+
+        static End of(PolicySelector range) {
+            if (range.kind() == Kind.INTERNET) {
+                return new End(range.value(), null, Prefix.parse("0.0.0.0/0"));
+            }
+            Prefix prefix = range.prefix();
+            return new End(
+                    prefix.equals(prefix.address().toPrefix())
+                            ? prefix.address().toString()
+                            : range.value(),
+                    null,
+                    prefix);
+        }
+    }
+
+    private record Connection(End source, End target) {}
 
     private enum Location {
         NODE,
@@ -68,12 +110,13 @@ public final class ConnectionExplainer {
                     : node.role() != NodeRole.MGMT || exit.equals(node);
         }
 
-        boolean matches(List<PolicySelector> selectors) {
-            // An approved subnet is not part of the internet, even if it has public addresses.
-            return selectors.stream()
-                    .anyMatch(selector -> selector.equals(PolicySelector.INTERNET)
-                            ? location == Location.INTERNET
-                            : attributes.matches(selector));
+        boolean matches(List<PolicySelector> selectors, Party source) {
+            return selectors.stream().anyMatch(selector -> switch (selector.kind()) {
+                // An approved subnet is not part of the internet, even if it has public addresses.
+                case INTERNET -> location == Location.INTERNET;
+                case SELF -> attributes.hasSameOwner(source.attributes);
+                default -> attributes.matches(selector);
+            });
         }
     }
 
@@ -91,13 +134,110 @@ public final class ConnectionExplainer {
         this.presence = presence;
         netmap = Netmap.of(view)
                 .orElseThrow(() -> ProblemDetailsException.unavailable("cluster is not initialized yet"));
+        resolver = new NodeResolver(view);
+        visibility = NodeVisibility.of(view, null);
     }
 
-    /** Explains a connection. Each end is a node's name, ID or address, an address or subnet, or {@code internet}. */
+    /** Explains the connections between two ends, which a {@link NodeResolver} reads. All of them must be allowed. */
     public PolicyExplanation explain(String from, String to, PortRange ports) {
+        Selection sources = validated(() -> resolver.resolve(from));
+        Selection targets = validated(() -> resolver.resolve(to));
+        if (sources.selectors().contains(PolicySelector.SELF)) {
+            throw ProblemDetailsException.invalid(
+                    MessageCode.POLICY_SELF_AS_SOURCE.with().toString());
+        }
+        List<Connection> connections = connections(sources, targets);
+        List<PolicyExplanation> verdicts = connections.stream()
+                .map(connection -> explain(connection, ports))
+                .toList();
+        long denied = verdicts.stream().filter(verdict -> !verdict.allowed()).count();
+        int example = IntStream.range(0, verdicts.size())
+                .filter(i -> !verdicts.get(i).allowed())
+                .findFirst()
+                .orElse(0);
+        PolicyExplanation verdict = verdicts.get(example);
+        String reason = verdict.reason();
+        if (connections.size() > 1) {
+            String count = denied == 0 || denied == connections.size() ? "all" : denied + " of";
+            reason = count + " " + connections.size() + " connections, such as from "
+                    + connections.get(example).source().text() + " to "
+                    + connections.get(example).target().text() + ": " + reason;
+        }
+        return new PolicyExplanation(verdict.allowed(), reason + serviceWarning(targets.written()), verdict.rule());
+    }
+
+    private String serviceWarning(PolicySelector target) {
+        boolean isDown = target.kind() == Kind.SERVICE
+                && netmap.members().stream()
+                        .noneMatch(member -> member.services().contains(new NodeName(target.value())));
+        return isDown ? "; the service has no healthy replica, so its name does not resolve" : "";
+    }
+
+    /** Returns at least one connection. Those of a node with itself count only if there are no others. */
+    private List<Connection> connections(Selection sources, Selection targets) {
+        List<End> to = ends(targets);
+        Map<String, List<End>> byOwner = new HashMap<>();
+        if (targets.selectors().contains(PolicySelector.SELF)) {
+            view.nodes().stream()
+                    .filter(Node::isActive)
+                    .forEach(node -> ownerId(node)
+                            .ifPresent(owner -> byOwner.computeIfAbsent(owner, key -> new ArrayList<>())
+                                    .add(End.of(node))));
+        }
+        List<Connection> all = new ArrayList<>();
+        for (End source : ends(sources)) {
+            List<End> own = ownerId(source.node()).map(byOwner::get).orElse(List.of());
+            Stream.concat(to.stream(), own.stream()).forEach(target -> all.add(new Connection(source, target)));
+            if (all.size() > MAX_CONNECTIONS) {
+                throw ProblemDetailsException.invalid("cannot explain more than " + MAX_CONNECTIONS
+                        + " connections at once; select fewer nodes, or add a test to the policy");
+            }
+        }
+        if (all.isEmpty()) {
+            throw notFound("no node that " + sources.written() + " matches has an owner, so 'self' matches none");
+        }
+        List<Connection> proper = all.stream()
+                .filter(connection -> !connection.source().equals(connection.target()))
+                .toList();
+        return proper.isEmpty() ? all.subList(0, 1) : proper;
+    }
+
+    private static Optional<String> ownerId(@Nullable Node node) {
+        return Optional.ofNullable(node).map(Node::owner).map(NodeOwner::id);
+    }
+
+    /** Returns the active nodes and the address ranges of a selection, or else its other nodes, for their status. */
+    private List<End> ends(Selection selection) {
+        if (selection.written().kind() == Kind.NODE) {
+            return List.of(End.of(resolver.require(new NodeName(
+                            selection.written().value(), selection.written().tenant())
+                    .text())));
+        }
+        Map<Boolean, List<PolicySelector>> byIsRange = selection.selectors().stream()
+                .collect(Collectors.partitioningBy(
+                        selector -> selector.kind() == Kind.NETWORK || selector.kind() == Kind.INTERNET));
+        List<Node> nodes = selection.written().kind() == Kind.NETWORK
+                ? List.of()
+                : resolver.nodes(new Selection(selection.written(), Objects.requireNonNull(byIsRange.get(false))));
+        List<Node> active = nodes.stream().filter(Node::isActive).toList();
+        List<End> ends = Stream.concat(
+                        (active.isEmpty() ? nodes : active).stream().map(End::of),
+                        Objects.requireNonNull(byIsRange.get(true)).stream().map(End::of))
+                .toList();
+        if (ends.isEmpty() && !selection.selectors().contains(PolicySelector.SELF)) {
+            throw notFound("no node matches " + selection.written() + "; see 'fabric node list'");
+        }
+        return ends;
+    }
+
+    private static RuntimeException notFound(String message) {
+        return RequestExecutor.rejection(ProblemType.NODE_UNKNOWN, message);
+    }
+
+    private PolicyExplanation explain(Connection connection, PortRange ports) {
         try {
-            Party source = resolve(from, null);
-            return explain(source, resolve(to, source), ports);
+            Party source = locate(connection.source(), null);
+            return explain(source, locate(connection.target(), source), ports);
         } catch (UnreachableException e) {
             return denied(String.valueOf(e.getMessage()));
         }
@@ -125,15 +265,20 @@ public final class ConnectionExplainer {
             return denied(source.text() + " and " + target.text() + " belong to different tenants");
         }
         String ofTenant = tenant != null && targetTenant != null ? " of tenant " + tenant : "";
-        AccessPolicy policy = view.policyBetween(tenant, targetTenant).orElse(null);
-        if (policy == null) {
+        ExpandedPolicy expanded = policies.computeIfAbsent(
+                        Optional.ofNullable(tenant).filter(name -> name.equals(targetTenant)),
+                        key -> view.policyBetween(tenant, targetTenant)
+                                .map(policy -> new ExpandedPolicy(policy, policy.expandedRules())))
+                .orElse(null);
+        if (expanded == null) {
             return allowed("no access policy is set, so all traffic is allowed");
         }
-        List<AccessRule> rules = policy.expandedRules();
+        AccessPolicy policy = expanded.policy();
+        List<AccessRule> rules = expanded.rules();
         List<PortRange> allowedPorts = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
-            if (source.matches(rule.from()) && target.matches(rule.to())) {
+            if (source.matches(rule.from(), source) && target.matches(rule.to(), source)) {
                 if (rule.allows(ports)) {
                     return new PolicyExplanation(
                             true,
@@ -192,15 +337,16 @@ public final class ConnectionExplainer {
                     || netmap.allowsAnyPort(a.flowEndpoint(), b)
                     || netmap.allowsAnyPort(b.flowEndpoint(), a);
         }
-        return NodeVisibility.of(view, null)
-                .sees(view, view.node(a.id()).orElseThrow(), view.node(b.id()).orElseThrow());
+        return visibility.sees(
+                view, view.node(a.id()).orElseThrow(), view.node(b.id()).orElseThrow());
     }
 
     /** Locates the source of a connection, or its destination if the source is given. */
-    private Party resolve(String text, @Nullable Party source) throws UnreachableException {
-        Prefix prefix = parsePrefix(text);
+    private Party locate(End end, @Nullable Party source) throws UnreachableException {
+        String text = end.text();
+        Prefix prefix = end.range();
         if (prefix == null) {
-            return node(text, NodeResource.find(view, text));
+            return node(text, Objects.requireNonNull(end.node()));
         }
         if (prefix.equals(prefix.address().toPrefix())) {
             Optional<Node> owner = view.node(prefix.address());
@@ -271,21 +417,6 @@ public final class ConnectionExplainer {
     private Optional<Heartbeat> heartbeat(Member node) {
         return presence.last(Objects.requireNonNullElse(node.gateway(), node.id()))
                 .map(NodePresenceTracker.LastHeartbeat::heartbeat);
-    }
-
-    /** Returns the addresses that the text denotes, or null if it is a name or ID. */
-    private static @Nullable Prefix parsePrefix(String text) {
-        if (text.equals(PolicySelector.INTERNET.value())) {
-            return Prefix.parse("0.0.0.0/0");
-        }
-        if (text.contains("/")) {
-            return validated(() -> Prefix.parse(text));
-        }
-        try {
-            return Address.parse(text).toPrefix();
-        } catch (IllegalArgumentException e) {
-            return null;
-        }
     }
 
     private static PolicyExplanation allowed(String reason) {

@@ -28,6 +28,10 @@ public final class PolicyFile {
     /** How a validation error or a failed test names its part of the policy. */
     private static final Pattern PART = Pattern.compile("(rule|test) ([0-9]+)|group (\\S+)");
 
+    /** A top-level key of Tailscale's and headscale's policy files, in HuJSON or YAML. */
+    private static final Pattern TAILSCALE_KEY =
+            Pattern.compile("(?m)(\"|^)(acls|ACLs|grants|tagOwners|autoApprovers|ssh|nodeAttrs)\"?[ \\t]*:");
+
     private final AccessPolicy policy;
     private final @Nullable String text;
     private final UnaryOperator<String> locator;
@@ -47,7 +51,26 @@ public final class PolicyFile {
 
     /** Parses the content of a file, which errors call {@code source}. */
     public static PolicyFile parse(byte[] content, String source) {
-        return read(StrictYamlParser.parse(content, source, "rules"));
+        return read(parseDocument(content, source));
+    }
+
+    /** Like {@link #parse}, but returns the document once it is known to contain a valid policy. */
+    public static YamlDocument parseDocument(byte[] content, String source) {
+        try {
+            YamlDocument document = StrictYamlParser.parse(content, source, "rules");
+            var unused = read(document);
+            return document;
+        } catch (IllegalArgumentException e) {
+            if (TAILSCALE_KEY
+                    .matcher(new String(content, StandardCharsets.UTF_8))
+                    .find()) {
+                throw new IllegalArgumentException(
+                        source + " is in the format of Tailscale or headscale, which differs from ours;"
+                                + " translate it as docs/reference/policy.md describes",
+                        e);
+            }
+            throw e;
+        }
     }
 
     public static PolicyFile read(YamlDocument document) {

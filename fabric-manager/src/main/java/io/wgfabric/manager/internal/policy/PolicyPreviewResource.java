@@ -13,6 +13,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.client.internal.policy.PolicyMessages.PolicyPreviewRequest;
@@ -58,6 +59,7 @@ public final class PolicyPreviewResource {
         support.respondAsync(exchange, support.readLatest().thenCompose(read -> {
             exchange.markStale(read.stale());
             FlowStore.Filter denied = proposed.or(() -> read.view().cluster().flatMap(Cluster::accessPolicy))
+                    .map(policy -> read.view().cluster().orElseThrow().resolveServices(policy))
                     .<FlowStore.Filter>map(
                             policy -> new DeniedFlowFilter(new PolicyEvaluator(policy, List.of()), read.view(), tags))
                     .orElse((source, destination, port) -> false);
@@ -87,10 +89,12 @@ public final class PolicyPreviewResource {
         }
 
         private TrafficSourceOrDestination withProposedTags(Node node) {
-            Set<String> labels = PolicySelector.labelsOf(
-                    tags.getOrDefault(node.name().text(), node.tags()),
-                    node.enrollment().owner());
-            return TrafficSourceOrDestination.of(node.name(), node.role(), labels, node.addresses());
+            NodeOwner owner = node.owner();
+            Set<String> labels =
+                    PolicySelector.labelsOf(tags.getOrDefault(node.name().text(), node.tags()), owner);
+            // Flow records identify an owner by name.
+            return TrafficSourceOrDestination.of(node.name(), node.role(), labels, node.addresses())
+                    .withOwner(owner == null ? null : owner.name());
         }
     }
 }

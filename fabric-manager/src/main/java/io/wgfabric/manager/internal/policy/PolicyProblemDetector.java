@@ -15,7 +15,14 @@ import org.jspecify.annotations.Nullable;
 public final class PolicyProblemDetector {
     private static final int MAX_REPORTED = 20;
 
-    private record Input(AccessPolicy policy, List<TrafficSourceOrDestination> nodes, List<Prefix> pools) {}
+    /** @param resolved the policy with its services resolved */
+    private record Input(
+            AccessPolicy policy, AccessPolicy resolved, List<TrafficSourceOrDestination> nodes, List<Prefix> pools) {
+        static Input of(AccessPolicy policy, Cluster cluster, FabricStateView view) {
+            return new Input(
+                    policy, cluster.resolveServices(policy), PolicyEvaluator.activeNodes(view), cluster.pools());
+        }
+    }
 
     private record Result(Input input, @Nullable PolicyProblems problems) {}
 
@@ -27,7 +34,7 @@ public final class PolicyProblemDetector {
         if (policy == null) {
             return null;
         }
-        Input input = new Input(policy, PolicyEvaluator.activeNodes(view), cluster.pools());
+        Input input = Input.of(policy, cluster, view);
         Result result = latest;
         if (result == null || !result.input().equals(input)) {
             result = new Result(input, evaluate(input));
@@ -37,18 +44,15 @@ public final class PolicyProblemDetector {
     }
 
     private static @Nullable PolicyProblems evaluate(Input input) {
-        List<String> failed = new PolicyEvaluator(input.policy(), input.nodes())
-                .runTests().stream().limit(MAX_REPORTED).toList();
+        List<String> failed = new PolicyEvaluator(input.resolved(), input.nodes())
+                .runTests(null).failures().stream().limit(MAX_REPORTED).toList();
         List<String> unmatched = unmatchedSelectors(input);
         return failed.isEmpty() && unmatched.isEmpty() ? null : new PolicyProblems(failed, unmatched);
     }
 
     /** Returns the selectors of any policy that should match a current node, but do not. */
     static List<String> unmatchedSelectors(AccessPolicy policy, FabricStateView view) {
-        return unmatchedSelectors(new Input(
-                policy,
-                PolicyEvaluator.activeNodes(view),
-                view.cluster().orElseThrow().pools()));
+        return unmatchedSelectors(Input.of(policy, view.cluster().orElseThrow(), view));
     }
 
     private static List<String> unmatchedSelectors(Input input) {
@@ -63,14 +67,15 @@ public final class PolicyProblemDetector {
 
     private static boolean isUnmatched(PolicySelector selector, Input input) {
         boolean expectsNode = switch (selector.kind()) {
-            case ANY, INTERNET -> false;
-            case NODE, ROLE, USER, USER_GROUP -> true;
+            case ANY, ANY_USER, SELF, INTERNET -> false;
+            case NODE, SERVICE, ROLE, USER, USER_GROUP -> true;
             // A rule for tenants is written before their nodes join.
             case TAG -> selector.tenant() == null;
             // The members of a group are reported individually.
             case GROUP -> input.policy().expandGroups(List.of(selector)).isEmpty();
             case NETWORK -> input.pools().stream().anyMatch(pool -> pool.contains(selector.prefix()));
         };
-        return expectsNode && input.nodes().stream().noneMatch(node -> node.matches(selector));
+        List<PolicySelector> expanded = input.resolved().expandGroups(List.of(selector));
+        return expectsNode && input.nodes().stream().noneMatch(node -> node.matches(expanded));
     }
 }

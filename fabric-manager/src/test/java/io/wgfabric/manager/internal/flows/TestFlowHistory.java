@@ -8,6 +8,8 @@ import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.internal.nodes.NodeResolver;
+import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.manager.internal.flows.FlowBatch.Flow;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
@@ -58,7 +60,8 @@ final class TestFlowHistory {
     }
 
     FlowResult query(FlowQuery query) throws IOException {
-        return new FlowSearch(store, query, null).run(() -> store.describe(true, null));
+        var resolved = FlowSearch.Resolved.of(query, new NodeResolver(new OfflineStateLoader().view()));
+        return new FlowSearch(store, resolved, null).run(() -> store.describe(true, null));
     }
 
     void add(int reporter, Row... rows) throws IOException {

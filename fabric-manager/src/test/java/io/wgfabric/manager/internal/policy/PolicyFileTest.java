@@ -12,6 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class PolicyFileTest {
     private static final String RULES = "rules:\n- {name: a, from: ['*'], to: ['*']}\n";
@@ -26,6 +29,58 @@ final class PolicyFileTest {
                         IllegalArgumentException.class, () -> parse(RULES + "- {name: '#1', from: ['*'], to: ['*']}"))
                 .toString();
         assertTrue(message.contains("'name' must not start with '#'"), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            tag:tenant:*     | *                  | write tenant:*
+            tag:user:ann     | *                  | write user:ann
+            *                | tag:service:orders | write service:orders
+            group:ops        | *                  | write ops for the list
+            autogroup:member | *                  | write user:*
+            *                | autogroup:self     | write self
+            user:*@example   | *                  | use user:* or a group
+            group:*          | *                  | use user:*
+            tag:web-*        | *                  | use * or a common tag
+            *                | tag:web:*          | cannot contain a wildcard
+            tag:two words    | *                  | expected *, tag:NAME
+            self             | *                  | write user:*
+            mine             | *                  | valid only in
+            tenant:acme      | self               | have no owner
+            *                | orders             | service:orders for a service
+            """)
+    void selectorThatCanNeverMatchNamesTheRightOne(String from, String to, String advice) {
+        String text =
+                "groups: {ops: ['user:ann'], mine: [self]}\nrules:\n- {from: ['%s'], to: ['%s']}".formatted(from, to);
+
+        String message =
+                assertThrows(IllegalArgumentException.class, () -> parse(text)).toString();
+
+        assertTrue(message.contains("line 3") && message.contains(advice), message);
+    }
+
+    @Test
+    void listCanContainTheProviderGroupOfTheSameName() {
+        assertEquals(
+                1,
+                parse("groups: {ops: ['group:ops']}\nrules: [{from: [ops], to: [self]}]")
+                        .policy()
+                        .rules()
+                        .size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "// A comment\n{\n\t\"acls\": [\n\t\t{\"action\": \"accept\", \"src\": [\"*\"], \"dst\": [\"*:*\"]},\n\t],\n}",
+                "{\"grants\": [{\"src\": [\"*\"], \"dst\": [\"*\"], \"ip\": [\"*\"]}]}",
+                "acls:\n- {action: accept, src: ['*'], dst: ['*:*']}"
+            })
+    void recognizesTheFormatOfTailscale(String text) {
+        String message =
+                assertThrows(IllegalArgumentException.class, () -> parse(text)).toString();
+
+        assertTrue(message.contains("docs/reference/policy.md"), message);
     }
 
     @Test

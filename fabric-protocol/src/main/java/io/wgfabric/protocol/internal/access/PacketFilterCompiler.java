@@ -7,9 +7,11 @@ import io.wgfabric.api.policy.PolicySelector.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Compiles an access policy into per-node packet filters for a fixed set of nodes. Not thread-safe. */
@@ -22,6 +24,7 @@ public final class PacketFilterCompiler {
             .toList();
 
     private final List<AccessRule> rules;
+    private final List<AccessRule> selfRules;
     private final Collection<TrafficSourceOrDestination> nodes;
     private final List<Prefix> pools;
 
@@ -34,11 +37,15 @@ public final class PacketFilterCompiler {
     private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
     private final Map<Integer, List<Prefix>> destinationsByRuleIndex = new HashMap<>();
     private final Map<PolicySelector, List<TrafficSourceOrDestination>> nodesBySelector = new HashMap<>();
+    private final Map<String, List<TrafficSourceOrDestination>> nodesByOwner = new LinkedHashMap<>();
 
     /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
     public PacketFilterCompiler(
             List<AccessRule> rules, Collection<TrafficSourceOrDestination> nodes, List<Prefix> pools) {
         this.rules = List.copyOf(rules);
+        selfRules = rules.stream()
+                .filter(rule -> rule.to().contains(PolicySelector.SELF))
+                .toList();
         this.nodes = nodes;
         this.pools = List.copyOf(pools);
         hasTenants = nodes.stream().anyMatch(node -> node.tenant() != null)
@@ -51,6 +58,11 @@ public final class PacketFilterCompiler {
                     .forEach(selector -> nodesBySelector
                             .computeIfAbsent(selector, key -> new ArrayList<>())
                             .add(node));
+            if (node.owner() != null) {
+                nodesByOwner
+                        .computeIfAbsent(node.owner(), key -> new ArrayList<>())
+                        .add(node);
+            }
         }
     }
 
@@ -59,8 +71,52 @@ public final class PacketFilterCompiler {
      * node include a /0.
      */
     public List<FilterRule> compile(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {
-        return Stream.concat(compileInbound(node, subnetRoutes).stream(), compileOutbound(node, subnetRoutes).stream())
+        return Stream.of(compileInbound(node, subnetRoutes), compileOutbound(node, subnetRoutes), compileSelf(node))
+                .flatMap(List::stream)
                 .toList();
+    }
+
+    /** Returns what the rules with the destination {@code self} allow between a node and the others of its owner. */
+    private List<FilterRule> compileSelf(TrafficSourceOrDestination node) {
+        List<TrafficSourceOrDestination> own = nodesByOwner.getOrDefault(node.owner(), List.of());
+        List<FilterRule> filter = new ArrayList<>();
+        for (AccessRule rule : own.isEmpty() ? List.<AccessRule>of() : selfRules) {
+            List<Prefix> sources = sourcesAmong(own, rule);
+            if (!sources.isEmpty()) {
+                filter.add(new FilterRule(sources, null, rule.ports().orElse(null)));
+            }
+            if (node.matches(rule.from())) {
+                filter.add(new FilterRule(
+                        prefixesOf(Stream.of(node)),
+                        prefixesOf(own.stream()),
+                        rule.ports().orElse(null)));
+            }
+        }
+        return filter;
+    }
+
+    /**
+     * Returns what the rules with the destination {@code self} allow a hub or gateway to forward. That takes rules for
+     * each owner, so owners are omitted unless the hub forwards for one of their nodes.
+     */
+    public List<FilterRule> compileSelfForHub(Predicate<TrafficSourceOrDestination> isForwarded) {
+        return nodesByOwner.values().stream()
+                .filter(own -> own.size() > 1 && own.stream().anyMatch(isForwarded))
+                .flatMap(own -> selfRules.stream()
+                        .map(rule -> new FilterRule(
+                                sourcesAmong(own, rule),
+                                prefixesOf(own.stream()),
+                                rule.ports().orElse(null))))
+                .filter(rule -> !rule.from().isEmpty())
+                .toList();
+    }
+
+    private static List<Prefix> sourcesAmong(List<TrafficSourceOrDestination> nodes, AccessRule rule) {
+        return prefixesOf(nodes.stream().filter(node -> node.matches(rule.from())));
+    }
+
+    private static List<Prefix> prefixesOf(Stream<TrafficSourceOrDestination> nodes) {
+        return nodes.flatMap(node -> node.prefixes().stream()).sorted().toList();
     }
 
     private List<FilterRule> compileInbound(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {

@@ -23,6 +23,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeEndpoints;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -184,6 +185,8 @@ public record Netmap(
         List<FilterRule> filter = new ArrayList<>(filters.compile(self.flowEndpoint(), self.subnetRoutes()));
         if (self.isHub()) {
             filter.addAll(filters.compileForHub(subnetsOfOthers(self)));
+            filter.addAll(filters.compileSelfForHub(
+                    node -> isHubAndSpoke() || (self.isGateway() && node.role() == NodeRole.DEVICE)));
         }
         return Optional.of(filter);
     }
@@ -220,8 +223,7 @@ public record Netmap(
     /** Returns whether the access policy lets {@code source} reach at least one port of {@code to}. */
     public boolean allowsAnyPort(TrafficSourceOrDestination source, Member to) {
         TrafficSourceOrDestination target = to.flowEndpoint();
-        return rules == null
-                || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
+        return rules == null || rules.stream().anyMatch(rule -> source.mayReach(target, rule));
     }
 
     public boolean isHubAndSpoke() {
@@ -262,6 +264,7 @@ public record Netmap(
      *     the node has a tenant; null if there are none
      * @param gateway a device's current gateway, or a gateway's own ID; null for other nodes
      * @param services the services of which the node is a healthy replica
+     * @param owner the ID of the node's owner; null if it has none, or if no rule has {@code self} or {@code user:*}
      */
     public record Member(
             NodeId id,
@@ -277,7 +280,8 @@ public record Netmap(
             @Nullable List<Prefix> routes,
             @Nullable SortedSet<String> tags,
             @Nullable NodeId gateway,
-            @Nullable List<NodeName> services) {
+            @Nullable List<NodeName> services,
+            @Nullable String owner) {
         public Member {
             Objects.requireNonNull(id);
             Objects.requireNonNull(name);
@@ -302,7 +306,7 @@ public record Netmap(
                 @Nullable KeyRotation rotation,
                 @Nullable Boolean hub,
                 @Nullable List<Prefix> routes) {
-            this(id, name, role, addresses, keys, endpoints, api, rotation, hub, routes, null, null, null);
+            this(id, name, role, addresses, keys, endpoints, api, rotation, hub, routes, null, null, null, null);
         }
 
         public Member(
@@ -317,7 +321,8 @@ public record Netmap(
             this(id, name, role, addresses, keys, endpoints, api, rotation, null, null);
         }
 
-        static Member of(Node node, Set<String> policyTags) {
+        static Member of(Node node, Disclosure disclosure) {
+            Set<String> policyTags = disclosure.labels();
             @Nullable SortedSet<String> tags = null;
             Set<String> labels = node.labels();
             if (node.tenant() != null && !labels.isEmpty()) {
@@ -327,6 +332,7 @@ public record Netmap(
                 tags.retainAll(policyTags);
             }
             List<Prefix> routes = node.routing().activeRoutes();
+            NodeOwner owner = disclosure.owners() ? node.owner() : null;
             return new Member(
                     node.id(),
                     node.name(),
@@ -340,7 +346,8 @@ public record Netmap(
                     routes.isEmpty() ? null : routes,
                     tags,
                     node.routing().gateway(),
-                    node.routing().services());
+                    node.routing().services(),
+                    owner == null ? null : owner.id());
         }
 
         @Override
@@ -397,12 +404,13 @@ public record Netmap(
                             kept.isEmpty() ? null : kept,
                             tags,
                             gateway,
-                            services);
+                            services,
+                            owner);
         }
 
         public Member withEndpoints(NodeEndpoints moved) {
             return new Member(
-                    id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway, services);
+                    id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway, services, owner);
         }
 
         /** Returns whether every node may use this member's {@link ClusterServices} in the hub topology, and vice versa. */
@@ -418,7 +426,8 @@ public record Netmap(
 
         /** Returns the attributes of this member that the selectors of the access policy match. */
         public TrafficSourceOrDestination flowEndpoint() {
-            return TrafficSourceOrDestination.of(name, role, tags == null ? Set.of() : tags, addresses);
+            return TrafficSourceOrDestination.of(name, role, tags == null ? Set.of() : tags, addresses)
+                    .withOwner(owner);
         }
 
         /** Returns whether this member forwards traffic between other nodes. Mirrors {@link Node#isHub()}. */
@@ -457,7 +466,8 @@ public record Netmap(
                     routes,
                     tags,
                     gateway,
-                    services));
+                    services,
+                    owner));
         }
 
         /** Returns whether this member's key rotation waits for its peers to move to another interface. */
@@ -480,23 +490,33 @@ public record Netmap(
     /** Builds the complete netmap, which managers receive. Empty before bootstrap. See also {@link NetmapFactory}. */
     public static Optional<Netmap> of(FabricStateView view) {
         return view.cluster().map(cluster -> {
-            Set<String> policyTags = policyTags(cluster);
+            Disclosure disclosure = Disclosure.of(cluster);
             Stream<Node> active = view.nodes().stream().filter(Node::isActive);
             return of(
                     cluster,
                     view,
-                    active.map(node -> Member.of(node, policyTags)).toList());
+                    active.map(node -> Member.of(node, disclosure)).toList());
         });
     }
 
-    /** Returns the labels that the access policy references. Netmaps omit all others. */
-    static Set<String> policyTags(Cluster cluster) {
-        return cluster.accessPolicy().stream()
-                .flatMap(policy -> policy.expandedRules().stream())
-                .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
-                .map(PolicySelector::label)
-                .filter(Objects::nonNull)
-                .collect(Collectors.toUnmodifiableSet());
+    /**
+     * The attributes of nodes that the rules of the access policy depend on. Netmaps omit all others.
+     *
+     * @param owners whether a rule depends on which nodes have an owner, or the same owner
+     */
+    record Disclosure(Set<String> labels, boolean owners) {
+        static Disclosure of(Cluster cluster) {
+            Set<PolicySelector> selectors = cluster.effectivePolicy().stream()
+                    .flatMap(policy -> policy.expandedRules().stream())
+                    .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
+                    .collect(Collectors.toSet());
+            return new Disclosure(
+                    selectors.stream()
+                            .map(PolicySelector::label)
+                            .filter(Objects::nonNull)
+                            .collect(Collectors.toUnmodifiableSet()),
+                    selectors.contains(PolicySelector.SELF) || selectors.contains(PolicySelector.ANY_USER));
+        }
     }
 
     static Netmap of(Cluster cluster, FabricStateView view, List<Member> members) {
@@ -529,7 +549,7 @@ public record Netmap(
     static @Nullable List<AccessRule> rulesForAll(FabricStateView view, List<Member> members) {
         Cluster cluster = view.cluster().orElseThrow();
         List<AccessRule> shared =
-                cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null);
+                cluster.effectivePolicy().map(AccessPolicy::expandedRules).orElse(null);
         if (shared == null || cluster.meshSettings().topology() != Topology.HUB) {
             return shared;
         }

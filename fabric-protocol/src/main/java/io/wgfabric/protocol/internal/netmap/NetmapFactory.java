@@ -75,11 +75,13 @@ public final class NetmapFactory {
      * What the nodes of one scope know of the others.
      *
      * @param routesViaHubs the subnets of the spokes to which the policy connects them
+     * @param services the services with a replica to which the policy connects them; not needed if they see all nodes
      * @param filters null unless they are spokes under a policy
      */
     private record Peers(
             List<Member> members,
             List<Prefix> routesViaHubs,
+            Set<NodeName> services,
             @Nullable PacketFilterCompiler filters) {}
 
     private final Map<NodeId, NodeEntry> entries = new HashMap<>();
@@ -100,14 +102,14 @@ public final class NetmapFactory {
     private FabricStateView view;
     private NodeVisibility visibility;
     private Netmap header;
-    private Set<String> policyTags;
+    private Netmap.Disclosure disclosure;
 
     /** Creates a factory for the state of a bootstrapped cluster. */
     public NetmapFactory(FabricStateView view) {
         this.view = view;
         visibility = NodeVisibility.of(view, null);
         header = Netmap.of(view.cluster().orElseThrow(), view, List.of());
-        policyTags = Netmap.policyTags(view.cluster().orElseThrow());
+        disclosure = Netmap.Disclosure.of(view.cluster().orElseThrow());
         recordChanges(updateEntries(view.nodes().stream().map(Node::id).toList(), /* force= */ true));
     }
 
@@ -122,7 +124,7 @@ public final class NetmapFactory {
         header = Netmap.of(cluster, view, List.of());
         boolean hasNewSettings = !header.contentEquals(previous);
         if (hasNewSettings) {
-            policyTags = Netmap.policyTags(cluster);
+            disclosure = Netmap.Disclosure.of(cluster);
             changedAt.clear();
             peersByScope.clear();
             outdated.addAll(entries.keySet());
@@ -187,7 +189,7 @@ public final class NetmapFactory {
         Scope scope = visibility.scopeOf(view, node);
         var audience = new Audience(scope, scope.sees(scope) ? null : node.id());
         StateVersion version = stateVersion();
-        Member member = Member.of(node, policyTags);
+        Member member = Member.of(node, disclosure);
         // Cached netmaps keep the old instance, so an equal one would double their memory.
         return new NodeEntry(
                 node,
@@ -260,7 +262,7 @@ public final class NetmapFactory {
         List<AccessRule> rules = scope.equals(Scope.ALL) ? Netmap.rulesForAll(view, peers.members()) : scope.rules();
         if (audience.receiver() == null) {
             return header.scopedTo(
-                    peers.members(), null, rules, dnsOf(audience), hiddenRoutes(audience, route -> false));
+                    peers.members(), null, rules, dnsOf(audience, peers), hiddenRoutes(audience, route -> false));
         }
         Member self = find(audience.receiver()).orElseThrow().member();
         List<Member> members = new ArrayList<>(peers.members());
@@ -280,7 +282,7 @@ public final class NetmapFactory {
         }
         members.add(-Collections.binarySearch(members, self, Comparator.comparing(Member::id)) - 1, self);
         return header.scopedTo(
-                members, spoke, spoke == null ? rules : null, dnsOf(audience), hiddenRoutes(audience, omitted));
+                members, spoke, spoke == null ? rules : null, dnsOf(audience, peers), hiddenRoutes(audience, omitted));
     }
 
     /** Returns the scopes with members, except those of other tenants than that of the given scope. */
@@ -293,7 +295,7 @@ public final class NetmapFactory {
 
     private Peers findPeers(Scope scope) {
         if (scope.equals(Scope.ALL)) {
-            return new Peers(List.copyOf(allMembers.values()), List.of(), null);
+            return new Peers(List.copyOf(allMembers.values()), List.of(), Set.of(), null);
         }
         List<Member> visible = new ArrayList<>();
         List<Member> behindHubs = new ArrayList<>();
@@ -310,14 +312,17 @@ public final class NetmapFactory {
                 .filter(route -> route.length() > 0)
                 .sorted()
                 .toList();
+        Set<NodeName> services = Stream.concat(visible.stream(), behindHubs.stream())
+                .flatMap(member -> member.services().stream())
+                .collect(Collectors.toSet());
         List<AccessRule> rules = scope.rules();
         if (rules == null || !scope.isSpoke()) {
-            return new Peers(visible, routes, null);
+            return new Peers(visible, routes, services, null);
         }
         List<TrafficSourceOrDestination> connected = Stream.concat(visible.stream(), behindHubs.stream())
                 .map(Member::flowEndpoint)
                 .toList();
-        return new Peers(visible, routes, new PacketFilterCompiler(rules, connected, header.pools()));
+        return new Peers(visible, routes, services, new PacketFilterCompiler(rules, connected, header.pools()));
     }
 
     /**
@@ -344,7 +349,7 @@ public final class NetmapFactory {
     }
 
     /** Returns the DNS settings without the records that would reveal the name or address of a hidden node. */
-    private @Nullable DnsSettings dnsOf(Audience audience) {
+    private @Nullable DnsSettings dnsOf(Audience audience, Peers peers) {
         DnsSettings dns = header.dns();
         if (dns == null || audience.scope().rules() == null) {
             return dns;
@@ -353,13 +358,18 @@ public final class NetmapFactory {
                 .filter(record -> isKnown(record.address(), audience))
                 .map(record -> record.name().text())
                 .collect(Collectors.toSet());
+        Set<NodeName> services = new HashSet<>(peers.services());
+        Optional.ofNullable(audience.receiver())
+                .flatMap(this::find)
+                .ifPresent(receiver -> services.addAll(receiver.member().services()));
+        Predicate<NodeName> isKnownHost = host -> services.contains(host) || isKnown(view.node(host), audience);
         List<DnsRecord> records = dns.records().stream()
                 .filter(record -> switch (record.type()) {
                     case A, AAAA -> isKnown(record.address(), audience);
-                    case CNAME -> isKnown(view.node(new NodeName(record.target())), audience);
+                    case CNAME -> isKnownHost.test(new NodeName(record.target()));
                     case SRV ->
                         addressNames.contains(record.service().host().text())
-                                || isKnown(view.node(record.service().host()), audience);
+                                || isKnownHost.test(record.service().host());
                     case TXT -> true;
                 })
                 .toList();

@@ -8,6 +8,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
@@ -33,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which nodes may know of each other. Under an access policy, two nodes do if a rule allows a connection between
- * them in either direction. A router counts as its subnets too, and an exit node as the internet. The nodes that serve
+ * them in either direction. A router counts as its subnets too, and an exit node as the internet. The destination
+ * {@code self} connects only nodes of the same owner. The nodes that serve
  * the whole cluster see every node, and are seen by all. The nodes of different tenants never know of each other,
  * whatever the rules say. Thread-safe.
  */
@@ -44,9 +46,10 @@ public final class NodeVisibility {
      */
     public static final class Scope {
         /** The scope of the nodes that see everything, which are all nodes of a mesh without a policy. */
-        public static final Scope ALL = new Scope(new BitSet(), new BitSet(), null, false, null);
+        public static final Scope ALL = new Scope(new BitSet(), new BitSet(), null, false, null, Owners.NONE);
 
-        private static final Scope UNRESTRICTED_SPOKE = new Scope(new BitSet(), new BitSet(), null, true, null);
+        private static final Scope UNRESTRICTED_SPOKE =
+                new Scope(new BitSet(), new BitSet(), null, true, null, Owners.NONE);
 
         /**
          * The indexes of the rules that have the node as a source, and as a destination. The rules of the node's tenant
@@ -58,6 +61,7 @@ public final class NodeVisibility {
         private final @Nullable List<AccessRule> rules;
         private final boolean isSpoke;
         private final @Nullable String tenant;
+        private final Owners owners;
         private final int hash;
 
         private Scope(
@@ -65,13 +69,15 @@ public final class NodeVisibility {
                 BitSet asDestination,
                 @Nullable List<AccessRule> rules,
                 boolean isSpoke,
-                @Nullable String tenant) {
+                @Nullable String tenant,
+                Owners owners) {
+            this.owners = owners;
             this.asSource = asSource;
             this.asDestination = asDestination;
             this.rules = rules;
             this.isSpoke = isSpoke;
             this.tenant = tenant;
-            hash = Objects.hash(asSource, asDestination, rules, isSpoke, tenant);
+            hash = Objects.hash(asSource, asDestination, rules, isSpoke, tenant, owners);
         }
 
         /** Returns whether the policy lets the nodes of two scopes know of each other. The relation is symmetric. */
@@ -82,7 +88,8 @@ public final class NodeVisibility {
             return rules == null
                     || other.rules == null
                     || asSource.intersects(other.asDestination)
-                    || asDestination.intersects(other.asSource);
+                    || asDestination.intersects(other.asSource)
+                    || owners.isConnectedTo(other.owners);
         }
 
         /** Returns whether the nodes of two scopes are in each other's netmaps. Two spokes never are. */
@@ -121,14 +128,17 @@ public final class NodeVisibility {
         private static Scope union(Stream<Scope> scopes) {
             BitSet sources = new BitSet();
             BitSet destinations = new BitSet();
+            var owners = new Owners(new HashSet<>(), new HashSet<>());
             for (Scope scope : scopes.toList()) {
                 if (scope.rules == null) {
                     return ALL;
                 }
                 sources.or(scope.asSource);
                 destinations.or(scope.asDestination);
+                owners.asSource().addAll(scope.owners.asSource());
+                owners.asDestination().addAll(scope.owners.asDestination());
             }
-            return new Scope(sources, destinations, List.of(), false, null);
+            return new Scope(sources, destinations, List.of(), false, null, owners);
         }
 
         @Override
@@ -137,6 +147,7 @@ public final class NodeVisibility {
                     || (object instanceof Scope other
                             && isSpoke == other.isSpoke
                             && Objects.equals(tenant, other.tenant)
+                            && owners.equals(other.owners)
                             && asSource.equals(other.asSource)
                             && asDestination.equals(other.asDestination)
                             && Objects.equals(rules, other.rules));
@@ -148,13 +159,28 @@ public final class NodeVisibility {
         }
     }
 
-    /** All that a scope depends on. Most nodes have the same traits as many others. */
+    /** The owners for whom the nodes of a scope are a source, and a destination, of any rule with {@code self}. */
+    private record Owners(Set<String> asSource, Set<String> asDestination) {
+        static final Owners NONE = new Owners(Set.of(), Set.of());
+
+        boolean isConnectedTo(Owners other) {
+            return !Collections.disjoint(other.asDestination, asSource)
+                    || !Collections.disjoint(other.asSource, asDestination);
+        }
+    }
+
+    /**
+     * All that a scope depends on. Most nodes have the same traits as many others.
+     *
+     * @param owner null unless a rule has {@code self}, so that the nodes of different owners can share a scope
+     */
     private record Traits(
             Set<PolicySelector> selectors,
             boolean isSpoke,
             boolean isExitNode,
             @Nullable String tenant,
-            List<AccessRule> tenantRules) {}
+            List<AccessRule> tenantRules,
+            @Nullable String owner) {}
 
     private final Cluster cluster;
     private final @Nullable List<AccessRule> rules;
@@ -167,7 +193,7 @@ public final class NodeVisibility {
 
     private NodeVisibility(Cluster cluster) {
         this.cluster = cluster;
-        rules = cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null);
+        rules = cluster.effectivePolicy().map(AccessPolicy::expandedRules).orElse(null);
         for (int i = 0; rules != null && i < rules.size(); i++) {
             index(rules.get(i).from(), i, rulesBySource);
             index(rules.get(i).to(), i, rulesByDestination);
@@ -216,12 +242,14 @@ public final class NodeVisibility {
         List<AccessRule> tenantRules = view.tenant(node.tenant())
                 .map(tenant -> tenant.confinedPolicy().expandedRules())
                 .orElse(List.of());
+        NodeOwner owner = rulesByDestination.containsKey(PolicySelector.SELF) ? node.owner() : null;
         var traits = new Traits(
                 matchingSelectors(node, subnets, tenantRules),
                 isSpoke,
                 subnets.size() < node.routing().approved().size(),
                 node.tenant(),
-                tenantRules);
+                tenantRules,
+                owner == null ? null : owner.id());
         if (scopes.size() > ClusterLimits.MAX_NODES) {
             scopes.clear();
         }
@@ -271,18 +299,28 @@ public final class NodeVisibility {
             asDestination.set(all.size(), !Collections.disjoint(destinations, rule.to()));
             all.add(rule);
         }
+        // 'self' does not make the node a destination for all sources of a rule, so it is not in asDestination.
+        BitSet asAnyDestination = (BitSet) asDestination.clone();
+        Owners owners = Owners.NONE;
+        if (traits.owner() != null) {
+            BitSet selfRules = lookUp(Set.of(PolicySelector.SELF), rulesByDestination);
+            Set<String> owner = Set.of(traits.owner());
+            owners = new Owners(asSource.intersects(selfRules) ? owner : Set.of(), owner);
+            destinations.add(PolicySelector.SELF);
+            asAnyDestination.or(selfRules);
+        }
         // The other sources of a rule are hidden from a source, unless it is also a destination, and vice versa.
         List<AccessRule> own = IntStream.range(0, all.size())
-                .filter(i -> asSource.get(i) || asDestination.get(i))
+                .filter(i -> asSource.get(i) || asAnyDestination.get(i))
                 .mapToObj(i -> new AccessRule(
-                        asDestination.get(i)
+                        asAnyDestination.get(i)
                                 ? all.get(i).from()
                                 : retain(all.get(i).from(), sources),
                         asSource.get(i) ? all.get(i).to() : retain(all.get(i).to(), destinations),
                         all.get(i).ports().orElse(null)))
                 .toList();
 
-        return new Scope(asSource, asDestination, own, traits.isSpoke(), traits.tenant());
+        return new Scope(asSource, asDestination, own, traits.isSpoke(), traits.tenant(), owners);
     }
 
     private static BitSet lookUp(Set<PolicySelector> selectors, Map<PolicySelector, BitSet> index) {
