@@ -43,6 +43,6 @@ public interface TenantApi {
      */
     TenantInfo setPolicy(String name, AccessPolicy policy);
 
-    /** Removes a tenant with all its nodes, and revokes its join tokens. */
+    /** Removes a tenant with all its nodes and their address reservations, and revokes its join tokens. */
     void remove(String name);
 }

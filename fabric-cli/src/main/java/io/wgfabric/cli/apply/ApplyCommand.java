@@ -253,10 +253,21 @@ public final class ApplyCommand extends AbstractApiCommand {
                     "Print the cluster configuration in the format of 'fabric apply'. The output contains no secrets.",
             footer = "  fabric export > fabric.yaml")
     public static final class ExportCommand extends AbstractApiCommand {
+
+        @Option(
+                names = "--tenants",
+                description = "Include the tenants, their policies and the tags of their nodes."
+                        + " Default: omit them, because an application usually manages them.")
+        private boolean withTenants;
+
         @Override
         protected void run() throws IOException {
             var live = new CurrentClusterConfig(client.api());
-            JsonNode cluster = live.export().toFileTree();
+            if (!withTenants && !live.tenants().isEmpty()) {
+                printer.progress("The export omits " + pluralize(live.tenants().size(), "tenant")
+                        + "; use --tenants to include all.");
+            }
+            JsonNode cluster = live.export(withTenants).toFileTree();
             printer.print(
                     cluster,
                     () -> format(cluster, live.policyText.flatMap(text -> PolicyFile.toBlock("policy", text))));

@@ -15,14 +15,17 @@ import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsRecordType;
 import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.ServiceConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.TenantConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.manager.internal.policy.PolicyFile;
@@ -94,13 +97,19 @@ final class ConfigChangePlan {
                 .forEach(name -> notes.add("node " + name + " is pending approval"));
         nodes.keySet().removeIf(this::isPending);
 
-        planAddresses(
-                Objects.requireNonNullElse(file.pools(), live.pools),
-                Objects.requireNonNullElse(file.reservations(), live.reservations));
+        SortedMap<String, SortedSet<Address>> reservations =
+                Objects.requireNonNullElse(file.reservations(), live.reservations);
+        planAddresses(Objects.requireNonNullElse(file.pools(), live.pools), reservations);
 
         nodes.forEach(this::planTags);
         planPolicy(file.policy(), parsed.policy());
         endsWithPolicy = Objects.requireNonNullElse(file.policy(), live.policy).isObject();
+        orEmpty(file.tenants()).forEach(this::planTenant);
+        forEachMissing(
+                reservations,
+                live.reservations,
+                (name, address) ->
+                        planReservation(name, address, orEmpty(file.tenants()).keySet()));
         nodes.forEach((name, desired) -> planHub(name, desired, true));
         Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
         nodes.forEach((name, desired) -> planHub(name, desired, false));
@@ -202,18 +211,43 @@ final class ConfigChangePlan {
     private void planAddresses(List<Prefix> pools, SortedMap<String, SortedSet<Address>> reservations) {
         BiConsumer<String, Address> release = (name, address) -> addRequest(
                 "- reservation " + address + " for " + name, api -> api.ipam().release(address.toString()));
-        BiConsumer<String, Address> reserve = (name, address) -> {
-            if (!live.nodes.containsKey(name)) {
-                check(() -> NodeName.parse(name).requireUnreserved(), "reservations", name);
-            }
-            recordGrant(name);
-            addRequest(
-                    "+ reservation " + address + " for " + name,
-                    api -> api.ipam().reserve(name, address.toString()));
-        };
         forEachMissing(live.reservations, reservations, release);
         planPools(pools, reservations);
-        forEachMissing(reservations, live.reservations, reserve);
+    }
+
+    private void planReservation(String name, Address address, Set<String> listedTenants) {
+        String tenant = NodeName.parse(name).tenant();
+        if (tenant != null && !listedTenants.contains(tenant) && !live.tenants().containsKey(tenant)) {
+            notes.add("reservation " + address + " for " + name + " is skipped: tenant " + tenant + " does not exist");
+            return;
+        }
+        if (!live.nodes.containsKey(name)) {
+            check(() -> NodeName.parse(name).requireUnreserved(), "reservations", name);
+        }
+        recordGrant(name);
+        addRequest(
+                "+ reservation " + address + " for " + name, api -> api.ipam().reserve(name, address.toString()));
+    }
+
+    /** Plans a tenant. None is ever removed, because its nodes would go with it. */
+    private void planTenant(String name, TenantConfig desired) {
+        check(this::requirePolicy, "tenants", name);
+        TenantConfig current = live.tenants().get(name);
+        if (current == null) {
+            addRequest("+ tenant " + name, api -> api.tenants().create(name));
+        }
+        AccessPolicy policy = desired.policy();
+        if (policy != null && !policy.equals(current == null ? Tenant.DEFAULT_POLICY : current.policy())) {
+            policy.nodeNames().forEach(node -> recordGrant(node.withTenant(name).text()));
+            addRequest("~ tenant " + name + ": policy", api -> api.tenants().setPolicy(name, policy));
+        }
+    }
+
+    private void requirePolicy() {
+        if (!endsWithPolicy) {
+            throw new IllegalArgumentException(
+                    "a cluster with tenants needs an access policy; add the section 'policy'");
+        }
     }
 
     /** Calls the action for each (name, item) that is in {@code source} but not in {@code others}. */

@@ -26,6 +26,7 @@ import io.wgfabric.cli.apply.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.ServiceConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.TenantConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.ResponseJson;
@@ -80,6 +81,7 @@ final class CurrentClusterConfig {
 
     private final Fabric client;
     private @Nullable List<UserInfo> users;
+    private @Nullable SortedMap<String, TenantConfig> tenants;
 
     CurrentClusterConfig(Fabric client) {
         this.client = client;
@@ -143,6 +145,15 @@ final class CurrentClusterConfig {
         return users;
     }
 
+    SortedMap<String, TenantConfig> tenants() {
+        if (tenants == null) {
+            SortedMap<String, TenantConfig> byName = new TreeMap<>();
+            client.tenants().list().forEach(tenant -> byName.put(tenant.name(), new TenantConfig(tenant.policy())));
+            tenants = byName;
+        }
+        return tenants;
+    }
+
     /** Finds an owner as the managers do: by name or ID, or else by the first name of a local user. */
     Optional<UserInfo> findOwner(String owner) {
         List<UserInfo> all = users();
@@ -155,19 +166,30 @@ final class CurrentClusterConfig {
         return SignInSection.matches(desired, signIn, client);
     }
 
-    DeclarativeClusterConfig export() {
+    DeclarativeClusterConfig export(boolean withTenants) {
         SortedMap<String, NodeConfig> customized = new TreeMap<>();
-        // An ephemeral node would be gone when the file is applied. The nodes of tenants are managed by an application.
+        // An ephemeral node would be gone when the file is applied.
         nodes.entrySet().stream()
                 .filter(node -> !node.getValue().enrollment().ephemeral())
-                .filter(node -> node.getValue().enrollment().tenant() == null)
+                .filter(node -> withTenants || node.getValue().enrollment().tenant() == null)
                 .forEach(node -> customized.put(node.getKey(), nodeConfig(node.getValue())));
         customized.values().removeIf(NodeConfig.DEFAULT::equals);
         List<TokenConfig> sorted = tokens.values().stream()
                 .sorted(Comparator.comparing(TokenConfig::toString))
                 .toList();
         return new DeclarativeClusterConfig(
-                pools, reservations, mesh, customized, dns, services, sorted, joinRules, operators, policy, signIn);
+                pools,
+                reservations,
+                mesh,
+                customized,
+                dns,
+                services,
+                sorted,
+                joinRules,
+                operators,
+                policy,
+                withTenants ? tenants() : null,
+                signIn);
     }
 
     private NodeConfig nodeConfig(NodeInfo node) {

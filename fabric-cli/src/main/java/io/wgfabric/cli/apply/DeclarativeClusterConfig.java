@@ -7,6 +7,7 @@ import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.identity.IdentityProviderSettings;
 import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.DnsSettings;
@@ -16,6 +17,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.core.internal.tenants.TenantHandler;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.policy.PolicyFile;
@@ -53,6 +55,7 @@ import tools.jackson.databind.node.StringNode;
  * @param joinRules the rules that admit workloads, in the order in which they are tried
  * @param operators credentials by name
  * @param policy {@link #NONE}, or an {@link AccessPolicy}
+ * @param tenants the tenants by name; unlisted tenants are left unchanged
  * @param signIn {@link #NONE}, or {@link IdentityProviderSettings}
  */
 public record DeclarativeClusterConfig(
@@ -66,6 +69,7 @@ public record DeclarativeClusterConfig(
         @Nullable List<JoinRule> joinRules,
         @Nullable SortedMap<String, OperatorConfig> operators,
         @Nullable JsonNode policy,
+        @Nullable SortedMap<String, TenantConfig> tenants,
         @Nullable JsonNode signIn) {
     /** The YAML value that turns off a cluster setting. An empty value is rejected as a likely mistake. */
     static final JsonNode NONE = StringNode.valueOf("none");
@@ -178,6 +182,9 @@ public record DeclarativeClusterConfig(
     /** A service, whose replicas are among the nodes with the tag. */
     record ServiceConfig(String tag) {}
 
+    /** A tenant. If its policy is null, it is left unchanged. */
+    record TenantConfig(@Nullable AccessPolicy policy) {}
+
     /** An operator credential. A file may give only its role instead of an object. */
     public record OperatorConfig(
             String role,
@@ -267,6 +274,8 @@ public record DeclarativeClusterConfig(
         for (String name : orEmpty(services).keySet()) {
             document.check(() -> new NodeName(name).requireUnreserved(), root, "services", name);
         }
+        orEmpty(tenants)
+                .forEach((name, tenant) -> document.check(() -> validateTenant(name, tenant), root, "tenants", name));
         Set<String> ruleNames = new HashSet<>();
         for (int i = 0; joinRules != null && i < joinRules.size(); i++) {
             JoinRule rule = joinRules.get(i);
@@ -279,6 +288,13 @@ public record DeclarativeClusterConfig(
             throw document.error(
                     "at least one credential under 'operators' must be an admin without a ttl", root, "operators");
         }
+    }
+
+    private static void validateTenant(String name, TenantConfig tenant) {
+        TenantName.requireValid(name);
+        Optional.ofNullable(tenant.policy()).flatMap(TenantHandler::validate).ifPresent(error -> {
+            throw new IllegalArgumentException(error.toString());
+        });
     }
 
     private static void validateKeys(JoinRule rule) {

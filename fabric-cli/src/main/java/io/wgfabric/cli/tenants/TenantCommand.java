@@ -118,7 +118,7 @@ public final class TenantCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Remove a tenant with all its nodes, and revoke its join tokens.",
+            description = "Remove a tenant with all its nodes and reservations, and revoke its join tokens.",
             footer = "  fabric tenant remove acme")
     static final class RemoveCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "NAME", description = NAME_DESCRIPTION)

@@ -323,11 +323,34 @@ class ApplyCommandTest extends ClusterTestBase {
         run(manager, 0, "tenant", "create", "acme");
         join(manager, "box", createToken(manager, "--tenant", "acme", "--tag", "camera"));
 
-        String exported = run(manager, 0, "export");
+        CapturedCliResult result = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), "export");
+        String exported = result.out();
 
-        assertFalse(exported.contains("box.acme"), exported);
+        assertFalse(exported.contains("acme"), exported);
+        assertEquals("The export omits 1 tenant; use --tenants to include all.\n", result.err());
         run(manager, 0, "node", "tag", "box.acme", "+upgraded");
         assertEquals(NO_CHANGES, apply(manager, 0, exported));
+    }
+
+    @Test
+    void createsListedTenantsAndRemovesNone() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        String tenants = "tenants: {acme: {policy: {rules: []}}, globex: {}}";
+        String reservation = "reservations: {box.acme: [10.0.0.99]}\n";
+
+        assertTrue(apply(manager, 2, tenants).contains("needs an access policy"));
+        assertTrue(apply(manager, 0, reservation).contains("is skipped: tenant acme does not exist"));
+        assertTrue(apply(manager, 2, "tenants: {acme: {policy: {rules: [{from: ['role:peer'], to: ['*']}]}}}")
+                .contains("line 1: the policy of a tenant can have only"));
+        assertEquals("""
+                + policy
+                + tenant acme
+                ~ tenant acme: policy
+                + tenant globex
+                + reservation 10.0.0.99 for box.acme
+                5 changes applied.
+                """, apply(manager, 0, "policy: {rules: []}\n" + reservation + tenants));
+        assertEquals(NO_CHANGES, apply(manager, 0, "tenants: {acme: {}}"));
     }
 
     @Test

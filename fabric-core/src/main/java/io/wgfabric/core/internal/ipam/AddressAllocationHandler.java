@@ -28,6 +28,7 @@ import io.wgfabric.core.internal.nodes.NameGuard;
 import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tenants.TenantHandler;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -190,6 +191,10 @@ public final class AddressAllocationHandler {
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
             return rejected(address, ProblemType.INVALID, error);
+        }
+        String tenant = name.tenant();
+        if (tenant != null && !tx.tenants.containsKey(tenant)) {
+            return TenantHandler.notFound(address, tenant);
         }
         NodeName owner = allocator.reserved().get(address);
         if (owner != null && !owner.equals(name)) {

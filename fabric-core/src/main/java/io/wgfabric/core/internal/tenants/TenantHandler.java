@@ -5,6 +5,8 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
@@ -21,11 +23,13 @@ import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
 import io.wgfabric.core.internal.tokens.TokenHandler;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /** Handles the commands for tenants. None of them visits the nodes, tokens or rules of another tenant. */
@@ -77,7 +81,8 @@ public final class TenantHandler {
         return accepted(command.subject());
     }
 
-    private static Optional<Message> validate(AccessPolicy policy) {
+    /** Returns why a tenant cannot have a policy, whatever its nodes are. */
+    public static Optional<Message> validate(AccessPolicy policy) {
         boolean isSupported = policy.groups().isEmpty()
                 && policy.tests().isEmpty()
                 && policy.selectors().count() <= ClusterLimits.MAX_TENANT_SELECTORS
@@ -97,14 +102,29 @@ public final class TenantHandler {
         for (TokenId id : tenant.tokens()) {
             TokenHandler.markRevoked(tx, Objects.requireNonNull(tx.tokens.get(id)));
         }
+        TreePMap<NodeName, Revision> formerNames = tx.formerNames;
         for (Node node : tx.nodeTable.ofTenant(tenant.name())) {
             // The removal of one node can start the key rotation of another, so the record is read again.
             Node current = Objects.requireNonNull(tx.nodes().get(node.id()));
             NodeCommandHandler.delete(tx, current, MessageCode.TENANT_REMOVED.with());
         }
+        // Nor must it inherit names or addresses. Both are limited, so they would also crowd out those of others.
+        tx.formerNames = formerNames.minusAll(namesOf(tenant, formerNames));
+        tx.addresses.reserved().forEach((address, name) -> {
+            if (tenant.name().equals(name.tenant())) {
+                tx.addresses = tx.addresses.unreserve(address);
+                tx.events.add(new Event.AddressReleased(address));
+            }
+        });
         tx.tenants = tx.tenants.minus(tenant.name());
         tx.events.add(new Event.TenantChanged(tenant.name()));
         return accepted(command.subject());
+    }
+
+    private static List<NodeName> namesOf(Tenant tenant, TreePMap<NodeName, Revision> names) {
+        return names.tailMap(new NodeName("0", tenant.name())).keySet().stream()
+                .takeWhile(name -> tenant.name().equals(name.tenant()))
+                .toList();
     }
 
     /** Updates the list of a tenant's tokens, unless there is no such tenant. */

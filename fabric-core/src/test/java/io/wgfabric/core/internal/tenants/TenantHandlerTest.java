@@ -17,12 +17,15 @@ import io.wgfabric.api.dns.DnsName;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeOwner;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.RenameNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
@@ -37,6 +40,7 @@ import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -126,6 +130,27 @@ final class TenantHandlerTest extends TenantTestBase {
         machine.commit(new CreateTenant("acme"));
         assertEquals(ProblemType.TOKEN_REVOKED, reasonOf(tryJoin(token, "back")));
         tryJoin(otherToken, "more").orThrow();
+    }
+
+    @Test
+    void reservationsAndProtectedNamesEndWithTheirTenant() {
+        Address acme = Address.parse("10.0.0.80");
+        Address globex = Address.parse("10.0.0.90");
+        for (String tenant : List.of("acme", "globex")) {
+            Node box = join(tenant, "box");
+            machine.commit(new ApproveNode(box.id()));
+            machine.commit(new RenameNode(box.id(), new NodeName("camera")));
+        }
+        machine.commit(new ReserveAddress(acme, NodeName.parse("nvr.acme")));
+        machine.commit(new ReserveAddress(globex, NodeName.parse("nvr.globex")));
+
+        machine.commit(new RemoveTenant("acme"));
+
+        assertEquals(Set.of(globex), machine.state.addresses().reserved().keySet());
+        assertEquals(
+                Set.of(NodeName.parse("box.globex")),
+                machine.state.removed().names().keySet());
+        assertRejects("tenant acme does not exist", new ReserveAddress(acme, NodeName.parse("nvr.acme")));
     }
 
     @Test

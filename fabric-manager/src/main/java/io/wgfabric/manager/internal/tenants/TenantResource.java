@@ -66,7 +66,8 @@ public final class TenantResource {
                         .returns(TenantInfo.class),
                 route(DELETE, "/v1/tenants/{tenant}", this::remove, ADMIN)
                         .named(ApiTag.TENANTS, "removeTenant")
-                        .describedAs("Removes a tenant with all its nodes, and revokes its join tokens.")
+                        .describedAs(
+                                "Removes a tenant with all its nodes and reservations, and revokes its join tokens.")
                         .parameter(TENANT),
                 route(GET, "/v1/tenants/{tenant}/nodes", this::listNodes, VIEWER, MANAGER)
                         .named(ApiTag.TENANTS, "listTenantNodes")
