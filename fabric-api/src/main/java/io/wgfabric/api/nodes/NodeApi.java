@@ -53,7 +53,7 @@ public interface NodeApi {
     /** Releases a node from quarantine. */
     NodeInfo release(String node);
 
-    /** Readmits a node whose certificate expired too long ago to be renewed automatically. */
+    /** Readmits a peer whose certificate expired too long ago to be renewed automatically. Fails if it has no agent. */
     NodeInfo readmit(String node);
 
     /** Renames a node, and moves its address reservations to the new name, which counts as approved. */
@@ -104,6 +104,9 @@ public interface NodeApi {
 
     /** Lists what the removal of the given nodes would break or, without arguments, what is broken now. */
     List<Outage> outages(String... removedNodes);
+
+    /** Lists what a rename would break: the DNS records and policy rules that refer to the node's current name. */
+    List<Outage> outagesAfterRename(String node);
 
     /**
      * A feature that does not work because the node that provided it is gone.

@@ -120,6 +120,7 @@ public interface PolicyApi {
      * The other side of the connections that one rule allows for a node.
      *
      * @param rule the number of the rule, starting at 1
+     * @param tenant the tenant whose policy has the rule; absent for the cluster's policy
      * @param name the name of the rule; absent if it has none
      * @param selectors its sources or destinations, with groups expanded
      * @param ports the ports; absent for all
@@ -128,6 +129,7 @@ public interface PolicyApi {
      */
     record RuleAccess(
             int rule,
+            @Nullable String tenant,
             @Nullable String name,
             List<PolicySelector> selectors,
             Optional<List<PortRange>> ports,

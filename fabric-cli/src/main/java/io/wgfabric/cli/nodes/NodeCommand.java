@@ -7,6 +7,7 @@ import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeApi;
+import io.wgfabric.api.nodes.NodeApi.Outage;
 import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.api.nodes.NodeInfo.DeviceState;
 import io.wgfabric.api.nodes.NodeInfo.HeartbeatInfo;
@@ -16,6 +17,7 @@ import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.api.policy.PolicyApi.NodeAccess;
 import io.wgfabric.api.policy.PolicyApi.RuleAccess;
 import io.wgfabric.cli.output.AnsiColor;
+import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
@@ -135,7 +137,13 @@ public final class NodeCommand {
             NodeApi api = client.api().nodes();
             List<NodeInfo> nodes =
                     all || statuses.contains(NodeInfo.Status.REMOVED) ? api.listIncludingRemoved() : api.list();
-            return nodes.stream().filter(this::matches).toList();
+            List<NodeInfo> matching = nodes.stream().filter(this::matches).toList();
+            if (matching.isEmpty()) {
+                // These fail for a mistyped name, which would otherwise look like a tenant or user without nodes.
+                Optional.ofNullable(tenant).ifPresent(client.api().tenants()::get);
+                Optional.ofNullable(owner).ifPresent(client.api().users()::get);
+            }
+            return matching;
         }
 
         private boolean matches(NodeInfo node) {
@@ -210,7 +218,9 @@ public final class NodeCommand {
             for (RuleAccess rule : rules) {
                 int unlisted = rule.nodeCount() - rule.nodes().size();
                 table.row(
-                        rule.rule() + (rule.name() == null ? "" : " (" + rule.name() + ")"),
+                        rule.rule()
+                                + (rule.tenant() == null ? "" : " of tenant " + rule.tenant())
+                                + (rule.name() == null ? "" : " (" + rule.name() + ")"),
                         TableCellFormatter.join(rule.selectors()),
                         rule.ports().map(TableCellFormatter::join).orElse("all"),
                         TableCellFormatter.join(rule.nodes()) + (unlisted > 0 ? " and " + unlisted + " more" : ""));
@@ -271,6 +281,7 @@ public final class NodeCommand {
                         return "Quarantined node " + row.name() + until + ": " + reason;
                     });
             if (!quarantined.isEmpty()) {
+                warnAboutIsolation(api, "quarantine", quarantined);
                 rollout.report(api, printer);
             }
         }
@@ -333,6 +344,7 @@ public final class NodeCommand {
         private static List<String> offlinePeerIds(Fabric api) {
             return api.nodes().list().stream()
                     .filter(node -> node.role().equals("peer")
+                            && !node.endpoints().isFixed()
                             && node.lifecycle().status().equals("offline"))
                     .map(node -> node.id().text())
                     .toList();
@@ -361,9 +373,15 @@ public final class NodeCommand {
         @Override
         protected void run() throws IOException {
             NodeName newName = NodeName.parse(name);
-            printer.print(
-                    client.api().nodes().rename(node, newName.text()),
-                    row -> "Renamed node " + node + " to " + row.name() + ".\n");
+            NodeApi api = client.api().nodes();
+            NodeName oldName = api.get(node).name();
+            List<Outage> outages = tryRead("the effect of the rename", () -> api.outagesAfterRename(node))
+                    .orElse(List.of());
+            NodeInfo renamed = api.rename(node, newName.text());
+            printer.print(renamed, row -> "Renamed node " + node + " to " + row.name() + ".\n");
+            if (!renamed.name().equals(oldName)) {
+                OutageFormatter.lines("Warning: after this rename,", outages).forEach(printer::progress);
+            }
         }
     }
 

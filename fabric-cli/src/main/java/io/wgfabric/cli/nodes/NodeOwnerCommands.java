@@ -9,6 +9,7 @@ import io.wgfabric.cli.support.RolloutOption;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -75,6 +76,9 @@ final class NodeOwnerCommands {
             Duration ttl = duration.equals("now") ? Duration.ZERO : TimeFormat.parseDuration(duration);
             Fabric api = client.api();
             printer.print(api.nodes().setExpiry(node, ttl), NodeOwnerCommands::format);
+            if (ttl.isZero()) {
+                warnAboutIsolation(api, "expiry", List.of(node));
+            }
             rollout.report(api, printer);
         }
     }

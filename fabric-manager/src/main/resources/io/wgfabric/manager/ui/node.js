@@ -102,7 +102,7 @@ function accessTables(node, { hasPolicy, inbound, outbound }) {
       isActive(node) ? "No access policy is set, so all traffic between this node and the others is allowed." : `This node is ${node.status}, so it can neither reach other nodes nor be reached.`)];
   }
   const ruleTable = (caption, side, rules, emptyText) => table(caption, ["Rule", side, "Ports", "Matching nodes"],
-    rules.map((rule) => [link(rule.name ?? `Rule ${rule.rule}`, "access"), tagList(rule.selectors), rule.ports?.join(", ") ?? "All", matchingNodes(rule)]), emptyText, { sortable: false });
+    rules.map((rule) => [rule.tenant ? `${rule.name ?? `Rule ${rule.rule}`} of tenant ${rule.tenant}` : link(rule.name ?? `Rule ${rule.rule}`, "access"), tagList(rule.selectors), rule.ports?.join(", ") ?? "All", matchingNodes(rule)]), emptyText, { sortable: false });
   return [
     ruleTable("Who can reach this node", "From", inbound, "No rule allows connections to this node."),
     ruleTable("What this node can reach", "To", outbound, "No rule allows connections from this node.")];

@@ -145,6 +145,12 @@ public record RestNodeApi(RestClient client) implements NodeApi {
         return client.get("/v1/outages" + query, OutageList.class).outages();
     }
 
+    @Override
+    public List<Outage> outagesAfterRename(String node) {
+        return client.get(path("/v1/nodes", node) + "/rename-outages", OutageList.class)
+                .outages();
+    }
+
     private NodeInfo change(String method, String node, String action, @Nullable Object body) {
         return client.call(method, path("/v1/nodes", node) + action, body, NodeInfo.class);
     }

@@ -170,7 +170,8 @@ public final class NodeOwnerHandler {
         }
         NodeOwner owner = node.owner();
         if (owner == null || owner.expires() == null) {
-            return rejected(node.id(), ProblemType.INVALID, MessageCode.NODE_HAS_NO_SIGN_IN, node.name());
+            MessageCode code = node.isDevice() ? MessageCode.DEVICE_HAS_NO_SIGN_IN : MessageCode.NODE_HAS_NO_SIGN_IN;
+            return rejected(node.id(), ProblemType.INVALID, code, node.name());
         }
         User user = Objects.requireNonNull(tx.access.users().get(owner.id()));
         Message problem = user.accessProblem(tx.provider());
@@ -193,7 +194,7 @@ public final class NodeOwnerHandler {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            return rejected(node.id(), ProblemType.INVALID, MessageCode.OWNER_INVALID);
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.OWNER_OF_MANAGER, node.name());
         }
         if (node.tenant() != null) {
             return TenantHandler.unsupported(node.id());

@@ -165,6 +165,9 @@ public final class NodeCommandHandler {
         if (node.isManager()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.RENEWAL_OF_MANAGER, node.name());
         }
+        if (!node.hasAgent()) {
+            return rejected(node.id(), ProblemType.INVALID, MessageCode.RENEWAL_WITHOUT_AGENT, node.name());
+        }
         if (node.isExpired()) {
             return rejected(node.id(), ProblemType.NODE_WRONG_STATE, MessageCode.NODE_IS_EXPIRED, node.name());
         }

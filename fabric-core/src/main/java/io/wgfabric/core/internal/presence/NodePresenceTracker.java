@@ -270,7 +270,7 @@ public final class NodePresenceTracker {
 
     /** Like {@link #status(NodeId)}, for a node that may be a device. */
     public Status status(Node node) {
-        if (node.isDevice()) {
+        if (!node.hasAgent()) {
             return liveSession(node.id()).isPresent() ? Status.ONLINE : Status.OFFLINE;
         }
         return status(node.id());

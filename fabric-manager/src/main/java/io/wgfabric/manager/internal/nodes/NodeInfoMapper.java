@@ -89,6 +89,9 @@ public final class NodeInfoMapper {
         if (!node.isActive()) {
             return new NodeStatus(status, recorded.since(), recorded.cause(), recorded.until(), by);
         }
+        if (!node.hasAgent()) {
+            return new NodeStatus(status, recorded.since(), "runs plain WireGuard, which sends no heartbeats", null);
+        }
         String receivedBy = lastHeartbeat
                 .map(last ->
                         "manager " + (last.receivedBy() == null ? context.self().text() : last.receivedBy()))

@@ -1,7 +1,6 @@
 package io.wgfabric.manager.internal.nodes;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.state.Cluster;
@@ -63,6 +62,14 @@ public final class OutageDetector {
         return detector.check(nodes, false);
     }
 
+    /** Returns what would be lost if a node got another name. It keeps its addresses, tags and roles. */
+    static List<Outage> afterRename(FabricStateView view, Node node) {
+        var detector = new OutageDetector(view, Set.of(node.id()));
+        detector.checkRecords(record -> record.host().equals(Optional.of(node.name())));
+        detector.checkPolicies(List.of(node), PolicySelector.of(node.name())::equals);
+        return detector.outages.stream().limit(MAX_OUTAGES).toList();
+    }
+
     /**
      * Returns what the cluster lacks now, including what recently removed managers provided.
      *
@@ -97,7 +104,7 @@ public final class OutageDetector {
             checkServices(node);
             checkDns(node);
         }
-        checkPolicy(departed);
+        checkPolicies(departed, selector -> true);
         return outages.stream().limit(MAX_OUTAGES).toList();
     }
 
@@ -201,10 +208,11 @@ public final class OutageDetector {
         }
     }
 
+    /** Goes by the node's tags, because a node that is not active has already left its services. */
     private void checkServices(Node node) {
-        for (NodeName service : node.routing().services()) {
-            String tag = cluster.dns().services().get(service);
-            if (tag != null
+        cluster.dns().services().forEach((service, tag) -> {
+            if (node.tenant() == null
+                    && node.tags().contains(tag)
                     && remaining.stream()
                             .noneMatch(other -> other.routing().services().contains(service))) {
                 add(
@@ -212,7 +220,7 @@ public final class OutageDetector {
                         "service " + service + " has no replica",
                         "run 'fabric service announce " + service + "' on a node with the tag " + tag);
             }
-        }
+        });
     }
 
     private void checkDns(Node node) {
@@ -221,15 +229,8 @@ public final class OutageDetector {
         List<Address> lost = node.addresses().stream()
                 .filter(address -> view.node(address).stream().allMatch(isSame))
                 .toList();
-        for (DnsRecord record : cluster.dns().records()) {
-            if ((losesName && record.host().equals(Optional.of(node.name())))
-                    || lost.stream().anyMatch(address -> Objects.equals(address, record.address()))) {
-                add(
-                        "dns",
-                        "DNS record " + record.name() + " leads to no node",
-                        "run 'fabric dns remove " + record.name() + "', and add it with another target");
-            }
-        }
+        checkRecords(record -> (losesName && record.host().equals(Optional.of(node.name())))
+                || lost.stream().anyMatch(address -> Objects.equals(address, record.address())));
         for (DnsUpstream upstream : cluster.dns().upstreams()) {
             if (upstream.servers().stream().anyMatch(server -> lost.contains(server.address()))) {
                 add(
@@ -240,12 +241,40 @@ public final class OutageDetector {
         }
     }
 
-    private void checkPolicy(List<Node> departed) {
+    private void checkRecords(Predicate<DnsRecord> isLost) {
+        cluster.dns().records().stream()
+                .filter(isLost)
+                .forEach(record -> add(
+                        "dns",
+                        "DNS record " + record.name() + " leads to no node",
+                        "run 'fabric dns remove " + record.name() + "', and add it with another target"));
+    }
+
+    private void checkPolicies(List<Node> departed, Predicate<PolicySelector> isAffected) {
+        cluster.accessPolicy()
+                .ifPresent(policy -> checkPolicy(policy, departed, isAffected, "the access policy", "policy set FILE"));
+        departed.stream()
+                .flatMap(node -> view.tenant(node.tenant()).stream())
+                .distinct()
+                .forEach(tenant -> checkPolicy(
+                        tenant.confinedPolicy(),
+                        departed,
+                        isAffected.and(selector -> selector.kind() != PolicySelector.Kind.ANY),
+                        "the policy of tenant " + tenant.name(),
+                        "tenant set-policy " + tenant.name() + " -f FILE"));
+    }
+
+    private void checkPolicy(
+            AccessPolicy policy,
+            List<Node> departed,
+            Predicate<PolicySelector> isAffected,
+            String title,
+            String command) {
         var before = departed.stream().map(TrafficSourceOrDestination::of).toList();
         var after = remaining.stream().map(TrafficSourceOrDestination::of).toList();
-        cluster.accessPolicy().stream()
-                .flatMap(AccessPolicy::grantingSelectors)
+        policy.grantingSelectors()
                 .distinct()
+                .filter(isAffected)
                 .filter(selector -> selector.kind() != PolicySelector.Kind.GROUP)
                 .filter(selector -> before.stream()
                         .anyMatch(node -> node.matches(cluster.dns().resolveService(selector))))
@@ -253,8 +282,8 @@ public final class OutageDetector {
                         .noneMatch(node -> node.matches(cluster.dns().resolveService(selector))))
                 .forEach(selector -> add(
                         POLICY,
-                        "no node matches " + selector + " in the access policy",
-                        "tag or rename another node, or change the rule with 'fabric policy set FILE'"));
+                        "no node matches " + selector + " in " + title,
+                        "tag or rename another node, or change the rule with 'fabric " + command + "'"));
     }
 
     private void add(String feature, String problem, String remedy) {

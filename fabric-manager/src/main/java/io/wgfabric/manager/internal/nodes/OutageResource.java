@@ -32,15 +32,29 @@ public final class OutageResource {
     }
 
     public List<ApiRoute> routes() {
-        return List.of(route(GET, "/v1/outages", this::list, VIEWER, MANAGER)
-                .named(ApiTag.NODES, "listOutages")
-                .describedAs("Lists the features that were lost with a removed manager, and how to repair them.")
-                .query(
-                        "without",
-                        String.class,
-                        "Up to " + MAX_NODES
-                                + " comma-separated node IDs. Lists what their removal would break instead.")
-                .returns(OutageList.class));
+        return List.of(
+                route(GET, "/v1/outages", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.NODES, "listOutages")
+                        .describedAs(
+                                "Lists the features that were lost with a removed manager, and how to repair them.")
+                        .query(
+                                "without",
+                                String.class,
+                                "Up to " + MAX_NODES
+                                        + " comma-separated node IDs. Lists what their removal would break instead.")
+                        .returns(OutageList.class),
+                route(GET, "/v1/nodes/{id}/rename-outages", this::listAfterRename, VIEWER, MANAGER)
+                        .named(ApiTag.NODES, "listRenameOutages")
+                        .describedAs("Lists the DNS records and policy rules that renaming a node would break.")
+                        .parameter(NodeResource.NODE_ID)
+                        .returns(OutageList.class));
+    }
+
+    private void listAfterRename(RestExchange exchange) {
+        String node = exchange.pathParam("id");
+        support.respondToRead(
+                exchange,
+                read -> new OutageList(OutageDetector.afterRename(read.view(), NodeResource.find(read.view(), node))));
     }
 
     private void list(RestExchange exchange) {

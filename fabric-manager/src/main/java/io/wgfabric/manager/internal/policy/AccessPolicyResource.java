@@ -19,7 +19,6 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PolicyVersion;
-import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -50,6 +49,7 @@ import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -222,14 +222,16 @@ public final class AccessPolicyResource {
     }
 
     private static List<RuleAccess> ruleAccess(FabricStateView view, Node node, boolean inbound) {
-        Stream<AccessPolicy> policies = Stream.concat(
-                Stream.of(activePolicy(view).orElse(ALLOW_ALL)),
-                view.tenant(node.tenant()).map(Tenant::confinedPolicy).stream());
-        return policies.flatMap(policy -> ruleAccess(view, policy, node, inbound).stream())
-                .toList();
+        List<RuleAccess> rules =
+                new ArrayList<>(ruleAccess(view, activePolicy(view).orElse(ALLOW_ALL), null, node, inbound));
+        view.tenant(node.tenant())
+                .ifPresent(tenant ->
+                        rules.addAll(ruleAccess(view, tenant.confinedPolicy(), tenant.name(), node, inbound)));
+        return rules;
     }
 
-    private static List<RuleAccess> ruleAccess(FabricStateView view, AccessPolicy policy, Node node, boolean inbound) {
+    private static List<RuleAccess> ruleAccess(
+            FabricStateView view, AccessPolicy policy, @Nullable String tenant, Node node, boolean inbound) {
         List<AccessRule> rules = policy.expandedRules();
         List<TrafficSourceOrDestination> all = PolicyEvaluator.activeNodes(view);
         var self = TrafficSourceOrDestination.of(node);
@@ -249,6 +251,7 @@ public final class AccessPolicyResource {
                             .toList();
                     return new RuleAccess(
                             i + 1,
+                            tenant,
                             policy.rules().get(i).name(),
                             selectors,
                             rules.get(i).ports(),

@@ -383,6 +383,13 @@ public final class ConnectionExplainer {
         Member member = netmap.member(node.id())
                 .orElseThrow(
                         () -> new UnreachableException(node.name() + " is " + NodeInfoMapper.status(node, presence)));
+        if (member.isDevice()
+                && Optional.ofNullable(member.gateway())
+                        .flatMap(netmap::member)
+                        .filter(Member::isGateway)
+                        .isEmpty()) {
+            throw new UnreachableException(node.name() + " has no active gateway; see 'fabric device gateways'");
+        }
         return new Party(text, Location.NODE, member, member.flowEndpoint());
     }
 
