@@ -148,7 +148,7 @@ public final class TestIdentities {
     }
 
     /** Returns a JWT that a join rule admits. */
-    String newWorkloadJwt() {
+    public String newWorkloadJwt() {
         var rule = new JoinRule(
                 "ci",
                 provider.issuer(),

@@ -100,6 +100,7 @@ public final class TestManager implements AutoCloseable {
     public final RestService service;
     public final SSLContext managerTls;
     public final OperatorCredential operator = OperatorCredential.generate();
+    public final byte[] sealingKey = SecretCipher.generateKey();
     private final ServerSettings settings;
     private final AutoCloseable server;
     private @Nullable TestIdentities identities;
@@ -115,7 +116,6 @@ public final class TestManager implements AutoCloseable {
         this.settings = settings;
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
-        byte[] sealingKey = SecretCipher.generateKey();
         SecretCipher sealer = new SecretCipher(sealingKey);
         FabricStateReplica fabric = FabricStateReplica.open(log, clock);
         Operator first = new Operator(operator.id(), "first", role, operator.hash());

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.cli.members;
+
+import org.jspecify.annotations.NullMarked;
