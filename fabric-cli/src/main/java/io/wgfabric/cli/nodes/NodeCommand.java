@@ -4,6 +4,8 @@ import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 import static io.wgfabric.cli.output.TableCellFormatter.text;
 
 import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricException;
+import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeApi;
@@ -16,14 +18,13 @@ import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.api.policy.PolicyApi.NodeAccess;
 import io.wgfabric.api.policy.PolicyApi.RuleAccess;
+import io.wgfabric.api.services.ServiceInfo;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutageFormatter;
-import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.WatchOption;
-import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
@@ -54,7 +55,6 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric node}, which lists and manages the cluster's nodes. */
 @Command(
@@ -184,8 +184,21 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            JsonNode row = ResponseJson.of(client.api().nodes().getIncludingRemoved(node));
-            printer.print(row, () -> YamlCodec.format(row));
+            Fabric api = client.api();
+            NodeInfo info = api.nodes().getIncludingRemoved(node);
+            printer.print(info, found -> NodeDetailsFormatter.format(found, servicesOf(api, found), Instant.now()));
+        }
+
+        /** A peer may show itself, but not list the services. */
+        private static List<ServiceInfo> servicesOf(Fabric api, NodeInfo node) {
+            try {
+                return node.tags().isEmpty() ? List.of() : api.services().list();
+            } catch (FabricException e) {
+                if (e.type() == ProblemType.NOT_ALLOWED) {
+                    return List.of();
+                }
+                throw e;
+            }
         }
     }
 

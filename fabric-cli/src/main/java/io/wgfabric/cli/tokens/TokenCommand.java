@@ -13,12 +13,11 @@ import io.wgfabric.api.tokens.TokenApi;
 import io.wgfabric.api.tokens.TokenApi.IssuedToken;
 import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
-import io.wgfabric.cli.output.ResponseJson;
+import io.wgfabric.cli.output.PropertyList;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.internal.devices.QrImage;
@@ -38,7 +37,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric token}, which manages join tokens. */
 @Command(
@@ -278,8 +276,42 @@ public final class TokenCommand {
 
         @Override
         protected void run() throws IOException {
-            JsonNode token = ResponseJson.of(client.api().tokens().get(id));
-            printer.print(token, () -> YamlCodec.format(token));
+            printer.print(client.api().tokens().get(id), token -> format(token, Instant.now()));
+        }
+
+        private static String format(TokenApi.TokenDetails details, Instant now) {
+            TokenInfo token = details.info();
+            return new PropertyList()
+                    .add("ID", token.id())
+                    .add("State", token.state())
+                    .add("Description", token.provenance().description())
+                    .add(
+                            "Role",
+                            TableCellFormatter.role(token.role())
+                                    + (token.ephemeral() ? ", ephemeral" : "")
+                                    + (token.needsApproval() ? ", needs approval" : ""))
+                    .add(
+                            "Offline grace",
+                            token.graceSeconds() == null ? null : TimeFormat.formatExact(token.graceSeconds()))
+                    .add("Node name", token.name())
+                    .add("Address", token.address())
+                    .add("Tenant", token.tenant())
+                    .add("Owner", token.owner())
+                    .add("Tags", token.tags())
+                    .add("Created by", token.provenance().creatorName())
+                    .addTime("Created", token.created(), now)
+                    .addTime("Valid from", token.notBefore().isAfter(token.created()) ? token.notBefore() : null, now)
+                    .addTime("Expires", token.expires(), now)
+                    .addTime("Revoked", token.revoked(), now)
+                    .add("Used", token.used() + " of " + (token.uses() == 0 ? "unlimited" : token.uses()))
+                    .addTime("Last used", token.provenance().lastUsed(), now)
+                    .add(
+                            "Nodes",
+                            details.joinedNodes().stream()
+                                    .map(node -> node.name() + (node.removed() == null ? "" : " (removed)"))
+                                    .sorted()
+                                    .toList())
+                    .toString();
         }
     }
 

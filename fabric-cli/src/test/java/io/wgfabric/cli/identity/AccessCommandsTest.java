@@ -243,7 +243,11 @@ class AccessCommandsTest {
         String grant = "Tag dba expires at .*; granted by admin: incident";
         assertLines(run("node tag desk +dba --for 2h --reason incident"), grant);
         assertLines(run("node access db-1"), "1 tag:dba tcp/5432 desk", "No rule allows .*");
-        assertLines(run("node show desk"), "tag: dba", "description: incident");
+        assertLines(
+                run("node show desk"),
+                "Name desk.*",
+                "Tags dba, office",
+                "Temporary tag dba, expires in .*, granted by admin: incident");
 
         assertEquals(
                 "[\"office\"]", json(admin, "export").at("/nodes/desk/tags").toString());

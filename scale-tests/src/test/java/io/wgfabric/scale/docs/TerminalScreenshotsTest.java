@@ -41,7 +41,7 @@ final class TerminalScreenshotsTest {
                 assertEquals(0, runner.run(Entry.of(line)).status(), line);
             }
             // Wait until the managers report m3 as offline before taking the screenshot.
-            Entry showOffline = Entry.of("m1$ fabric node show m3", "status: offline", "...");
+            Entry showOffline = Entry.of("m1$ fabric node show m3 -o yaml", "status: offline", "...");
             assertEquals(0, runner.run(showOffline).status());
             String command = "fabric node list";
             StepResult result = runner.run(Entry.of("m1$ " + TERMINAL_ENVIRONMENT + command));
