@@ -58,13 +58,24 @@ import tools.jackson.databind.JsonNode;
 final class RestOperationCoverageTest {
     /** The tags and operations that need no Java method, with the reason. */
     private static final Map<String, String> EXEMPT = Map.of(
-            "Agent", "a node calls these with its own certificate or join token",
-            "Sessions", "they sign a person in to the web UI or the CLI",
-            "Account", "users manage their own nodes with them in a browser, without an operator's role",
-            "joinDevice", "the holder of an enrollment link calls it in a browser",
-            "checkLiveness", "a health check for load balancers; cluster().status() has the same facts",
-            "checkReadiness", "a health check for load balancers; cluster().status() has the same facts",
-            "getApiSpecification", "it describes the REST API itself");
+            "Agent",
+            "a node calls these with its own certificate or join token",
+            "Sessions",
+            "they sign a person in to the web UI or the CLI",
+            "Account",
+            "users manage their own nodes with them in a browser, without an operator's role",
+            "joinDevice",
+            "the holder of an enrollment link calls it in a browser",
+            "previewDeviceJoin",
+            "the holder of an enrollment link calls it in a browser",
+            "listIssues",
+            "it summarizes for the web UI what the status, user, flow and outage operations return",
+            "checkLiveness",
+            "a health check for load balancers; cluster().status() has the same facts",
+            "checkReadiness",
+            "a health check for load balancers; cluster().status() has the same facts",
+            "getApiSpecification",
+            "it describes the REST API itself");
 
     private static final String KEY = "AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyA=";
     private static final GatewayChange GATEWAYS = new GatewayChange(null, null, null, null, null);

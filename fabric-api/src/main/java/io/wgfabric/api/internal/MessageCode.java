@@ -509,7 +509,12 @@ public enum MessageCode {
         return value instanceof Message ? value : String.valueOf(value);
     }
 
+    /** Returns the constant with a stored name, unless only a newer release has it. */
+    public static Optional<MessageCode> find(String code) {
+        return Optional.ofNullable(BY_CODE.get(code));
+    }
+
     public static Optional<String> templateOf(String code) {
-        return Optional.ofNullable(BY_CODE.get(code)).map(value -> value.template);
+        return find(code).map(value -> value.template);
     }
 }

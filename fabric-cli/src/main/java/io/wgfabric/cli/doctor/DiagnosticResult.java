@@ -1,5 +1,7 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.manager.internal.cluster.ClusterIssue;
+
 /** The result of one diagnostic check. The remedy is a suggested fix, or empty if none is needed. */
 public record DiagnosticResult(String check, Severity severity, String message, String remedy) {
 
@@ -30,6 +32,11 @@ public record DiagnosticResult(String check, Severity severity, String message, 
 
     static DiagnosticResult failed(String check, String message, String remedy) {
         return new DiagnosticResult(check, Severity.FAILED, message, remedy);
+    }
+
+    static DiagnosticResult of(ClusterIssue issue) {
+        return new DiagnosticResult(
+                issue.check(), issue.critical() ? Severity.FAILED : Severity.WARNING, issue.message(), issue.remedy());
     }
 
     public String summary() {

@@ -4,19 +4,15 @@ import io.wgfabric.api.FabricException;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.support.CliFabric;
+import io.wgfabric.manager.internal.cluster.ClusterIssueChecks;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Checks each manager's copy of the flow history. */
 final class FlowLogCheck {
     private static final String CHECK = "flows";
-
-    /** How long dropped connections cause a warning. */
-    private static final Duration DROP_WARNING = Duration.ofDays(1);
 
     private FlowLogCheck() {}
 
@@ -43,24 +39,9 @@ final class FlowLogCheck {
     }
 
     static DiagnosticResult check(String manager, FlowResult.History history, Instant now) {
-        if (history.problem() != null) {
-            return DiagnosticResult.warning(
-                    CHECK, "the flow history of " + manager + " is incomplete", history.problem());
-        }
-        String summary = history.since() == null
-                ? manager + " has no flow records yet"
-                : "%s has flow records since %s (%d of %d MiB)"
-                        .formatted(
-                                manager,
-                                history.since().truncatedTo(ChronoUnit.SECONDS),
-                                history.bytes() >> 20,
-                                history.maxBytes() >> 20);
-        if (history.lastDrop() != null && history.lastDrop().isAfter(now.minus(DROP_WARNING))) {
-            return DiagnosticResult.warning(
-                    CHECK,
-                    summary + ", but connections of the last day were dropped",
-                    "run 'fabric flows --since 1d' to see their sources");
-        }
-        return DiagnosticResult.ok(CHECK, summary);
+        return ClusterIssueChecks.flowHistory(manager, history, now)
+                .map(DiagnosticResult::of)
+                .findFirst()
+                .orElseGet(() -> DiagnosticResult.ok(CHECK, ClusterIssueChecks.describe(manager, history)));
     }
 }

@@ -14,6 +14,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.manager.internal.cluster.ClusterIssueChecks;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
@@ -22,7 +23,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -200,30 +200,22 @@ final class ManagerHealthChecks {
     }
 
     static List<DiagnosticResult> checkLogExport(List<ManagerReport> reports) {
-        String remedy = "check the collector's log and the manager's OTLP settings";
         return reports.stream()
-                .flatMap(report -> Optional.ofNullable(report.status())
-                        .map(ClusterStatus::exportProblem)
-                        .map(problem -> warning("log export", report.name() + ": " + problem, remedy))
-                        .stream())
+                .flatMap(report -> Stream.ofNullable(report.status()))
+                .flatMap(ClusterIssueChecks::logExport)
+                .map(DiagnosticResult::of)
                 .toList();
     }
 
     /** Reports the problems of the access policy, as seen by the manager with the newest state. */
     static List<DiagnosticResult> checkPolicy(List<ManagerReport> reports) {
-        List<DiagnosticResult> findings = new ArrayList<>();
-        String remedy = "compare 'fabric policy show' with the names and tags of the nodes";
-        reports.stream()
+        return reports.stream()
                 .max(Comparator.comparing(ManagerReport::stateVersion))
                 .map(ManagerReport::status)
-                .map(ClusterStatus::policy)
-                .ifPresent(policy -> {
-                    policy.failedTests().forEach(failure -> findings.add(failed("policy", failure, remedy)));
-                    policy.unmatchedSelectors()
-                            .forEach(
-                                    selector -> findings.add(warning("policy", "no node matches " + selector, remedy)));
-                });
-        return findings;
+                .stream()
+                .flatMap(ClusterIssueChecks::policy)
+                .map(DiagnosticResult::of)
+                .toList();
     }
 
     static List<DiagnosticResult> checkVersions(List<ManagerReport> reports) {
@@ -235,14 +227,7 @@ final class ManagerHealthChecks {
                         .add(report.name());
             }
         }
-        if (byVersion.size() < 2) {
-            return List.of();
-        }
-        String summary = byVersion.entrySet().stream()
-                .map(group -> String.join(", ", group.getValue()) + " on " + group.getKey())
-                .collect(Collectors.joining("; "));
-        return List.of(
-                warning("version", "the managers run different versions: " + summary, "finish upgrading the managers"));
+        return ClusterIssueChecks.versions(byVersion).map(DiagnosticResult::of).toList();
     }
 
     private static String formatSkew(Duration skew) {
@@ -272,13 +257,11 @@ final class ManagerHealthChecks {
                 .filter(Objects::nonNull)
                 .toList();
         List<DiagnosticResult> findings = new ArrayList<>();
-        if (statuses.stream()
-                .anyMatch(status -> knowsLeader(status) && status.voters().size() == 2)) {
-            findings.add(warning(
-                    "quorum",
-                    "two managers tolerate no failure: changes stop if either one does",
-                    "add a third manager with 'fabric token create --role manager'"));
-        }
+        statuses.stream()
+                .flatMap(ClusterIssueChecks::quorum)
+                .limit(1)
+                .map(DiagnosticResult::of)
+                .forEach(findings::add);
         Set<NodeId> responding =
                 statuses.stream().map(status -> status.manager().id()).collect(Collectors.toSet());
         for (ClusterStatus status : statuses) {

@@ -1,10 +1,9 @@
 package io.wgfabric.cli.doctor;
 
 import io.wgfabric.api.FabricException;
-import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.support.CliFabric;
-import io.wgfabric.manager.internal.nodes.OutageDetector;
+import io.wgfabric.manager.internal.cluster.ClusterIssueChecks;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.util.List;
 
@@ -18,14 +17,11 @@ final class OutageCheck {
             return managers.stream()
                     .filter(manager -> manager.status() != null)
                     .limit(1)
-                    .flatMap(manager ->
-                            CliFabric.using(client.forManagers(manager.address())).nodes().outages().stream())
-                    .filter(outage -> !outage.feature().equals(OutageDetector.POLICY))
-                    .map(outage -> new DiagnosticResult(
-                            outage.feature(),
-                            outage.certain() ? Severity.FAILED : Severity.WARNING,
-                            outage.problem(),
-                            outage.remedy()))
+                    .flatMap(
+                            manager -> ClusterIssueChecks.outages(CliFabric.using(client.forManagers(manager.address()))
+                                    .nodes()
+                                    .outages()))
+                    .map(DiagnosticResult::of)
                     .toList();
         } catch (FabricException e) {
             return List.of(DiagnosticResult.warning(

@@ -218,8 +218,9 @@ class DoctorCommandTest extends ClusterTestBase {
         TestCluster.submit(manager, new SetIdentityProvider(null));
 
         List<String> local = findings("web", "node");
-        assertLinesMatch(List.of("failed web has expired .*: fabric peer login"), local);
+        assertLinesMatch(List.of("failed web has expired .your account is not allowed .*: fabric peer login"), local);
         assertLinesMatch(List.of("ok .*"), findings("web", "manager"));
-        assertTrue(findings("m1", "node", "m1", "web", "tcp/22").containsAll(local));
+        assertTrue(findings("m1", "node", "m1", "web", "tcp/22").stream()
+                .anyMatch(finding -> finding.matches("failed web has expired .single sign-on is turned off.*")));
     }
 }

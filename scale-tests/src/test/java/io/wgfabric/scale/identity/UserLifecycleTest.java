@@ -175,8 +175,8 @@ final class UserLifecycleTest {
         addPhone();
         hosts.run("m1$ fabric node quarantine phone --reason malware");
 
-        assertContains("only an operator can remove it", account("DELETE", "/nodes/phone"));
-        assertContains("cannot add a node while phone is quarantined", account("POST", "/device-tokens"));
+        assertContains("only your administrator can remove it", account("DELETE", "/nodes/phone"));
+        assertContains("cannot add a device while one of yours is blocked", account("POST", "/device-tokens"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.devices.DeviceApi.DeviceImportPreview;
 import io.wgfabric.api.devices.DeviceApi.GatewayList;
@@ -183,9 +184,37 @@ public final class DeviceService {
                 .thenApply(accepted -> config(fabric.view(), id, key, exit, ipv4Only));
     }
 
+    /** Returns whether a new device can route all its traffic through the gateways, or through the default ones. */
+    public boolean offersExitNode(FabricStateView view) {
+        List<Node> gateways = selectGateways(view, new GatewayChange(null, null, null, null, null));
+        return !gateways.isEmpty() && gateways.stream().allMatch(DeviceService::isExitNode);
+    }
+
+    /** Returns {@link #offersExitNode} to the holder of a usable join token for devices, and rejects all others. */
+    public CompletionStage<Boolean> previewJoin(String token, String remoteAddress) {
+        if (!(keyring.tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid)) {
+            throw unusableToken(remoteAddress);
+        }
+        return fabric.freshView()
+                .thenApply(view -> view.token(valid.token().id())
+                        .filter(stored -> stored.role() == NodeRole.DEVICE && stored.isUsableAt(fabric.time()))
+                        .map(stored -> offersExitNode(view))
+                        .orElseThrow(() -> unusableToken(remoteAddress)));
+    }
+
+    private CommandRejectedException unusableToken(String remoteAddress) {
+        rejections.record("join", ProblemType.TOKEN_EXPIRED, remoteAddress);
+        return new CommandRejectedException(
+                new CommandRejection(ProblemType.TOKEN_EXPIRED, "the token cannot admit a device"));
+    }
+
+    private static boolean isExitNode(Node node) {
+        return node.routing().approved().stream().anyMatch(subnet -> subnet.length() == 0);
+    }
+
     private static void requireExitNodes(boolean exit, List<Node> gateways) {
         for (Node node : gateways) {
-            if (exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0)) {
+            if (exit && !isExitNode(node)) {
                 throw invalid("the device connects through " + node.name() + ", which is not an exit node;"
                         + " run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
             }

@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.cluster;
 
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
@@ -93,6 +94,10 @@ public final class StatusResource {
                                 "Compute a hash of the replicated state at the current"
                                         + " revision, for comparing managers. Admins only.")
                         .returns(ClusterStatus.class),
+                route(GET, "/v1/issues", this::listIssues, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "listIssues")
+                        .describedAs("Lists the problems that this manager sees, apart from the status of each node.")
+                        .returns(ClusterIssueList.class),
                 route(GET, "/healthz", this::liveness, ANYONE)
                         .named(ApiTag.MONITORING, "checkLiveness")
                         .describedAs("Liveness check: succeeds unless a fatal error has stopped this manager's"
@@ -110,6 +115,13 @@ public final class StatusResource {
                 && user.role() == OperatorRole.ADMIN;
         support.respondToRead(
                 exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
+    }
+
+    private void listIssues(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> new ClusterIssueList(new ClusterIssueDetector(context)
+                        .detect(toResponse(read, false, exchange.caller()), read.view())));
     }
 
     private RaftMemberStatus logStatus() {
@@ -357,4 +369,11 @@ public final class StatusResource {
      * @param status always {@code ok}; a failed check has the HTTP status 503
      */
     public record HealthResponse(String status) {}
+
+    /**
+     * The problems of the cluster.
+     *
+     * @param issues the problems; empty if there are none
+     */
+    public record ClusterIssueList(List<ClusterIssue> issues) {}
 }

@@ -9,6 +9,7 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.StateReplica;
 import io.wgfabric.core.internal.configs.NetmapPublisher;
+import io.wgfabric.manager.internal.identity.UserMessages;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -380,7 +381,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         }
         pendingStreams.remove(stream);
         if (node.filter(Node::isActive).isEmpty()) {
-            String reason = node.map(n -> n.state().text() + ": " + n.status().cause())
+            String reason = node.map(n -> n.state().text() + ": " + UserMessages.describeExclusion(n))
                     .or(() -> view.removedNode(stream.node())
                             .map(removed -> (removed.hasTimedOut() ? "timed-out: " : "removed: ") + removed.cause()))
                     .orElse("removed: no longer a cluster member");

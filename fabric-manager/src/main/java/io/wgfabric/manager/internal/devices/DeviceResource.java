@@ -73,6 +73,13 @@ public final class DeviceResource {
                         .returns(201, AddedDevice.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
+                route(POST, "/v1/devices/join/preview", this::previewJoin, ANYONE)
+                        .named(ApiTag.DEVICES, "previewDeviceJoin")
+                        .describedAs("Checks a join token for devices, and returns what its holder can choose.")
+                        .accepts(DeviceJoinPreviewRequest.class)
+                        .returns(DeviceJoinPreview.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(403),
                 route(POST, "/v1/devices/import", this::importServer, ADMIN, MANAGER)
                         .named(ApiTag.DEVICES, "importDevices")
                         .describedAs("Migrates an existing WireGuard server into the cluster."
@@ -109,6 +116,15 @@ public final class DeviceResource {
         DeviceJoinRequest join = exchange.parseBody(DeviceJoinRequest.class);
         String source = exchange.caller().remoteAddress();
         respond(exchange, join.device(), key -> context.devices().join(join, exchange.requestId(), key, source));
+    }
+
+    private void previewJoin(RestExchange exchange) {
+        String token = exchange.parseBody(DeviceJoinPreviewRequest.class).token();
+        support.respondInline(
+                exchange,
+                context.devices().previewJoin(token, exchange.caller().remoteAddress()),
+                200,
+                DeviceJoinPreview::new);
     }
 
     private void respond(
@@ -163,4 +179,23 @@ public final class DeviceResource {
             throw NodeResource.secretsUnavailable();
         }
     }
+
+    /**
+     * A request to check an enrollment link before it is used.
+     *
+     * @param token the secret join token
+     */
+    public record DeviceJoinPreviewRequest(String token) {
+        @Override
+        public String toString() {
+            return "DeviceJoinPreviewRequest";
+        }
+    }
+
+    /**
+     * The choices that a new device has.
+     *
+     * @param exitNode whether it can route all its traffic through the gateways
+     */
+    public record DeviceJoinPreview(boolean exitNode) {}
 }

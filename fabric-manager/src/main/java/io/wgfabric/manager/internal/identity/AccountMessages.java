@@ -3,10 +3,8 @@ package io.wgfabric.manager.internal.identity;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.identity.UserInfo;
-import io.wgfabric.api.internal.schema.TextOf;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.nodes.NodeInfo;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +29,33 @@ public final class AccountMessages {
     /**
      * The signed-in user and the nodes that the user owns.
      *
-     * @param user the user's name, groups and status
+     * @param user the user's name
+     * @param warning why the user's nodes have no access, or will lose it; absent if there is no problem
      * @param maxNodes how many nodes the user may own
+     * @param addRefusal why the user cannot add a node now; absent if that is possible
+     * @param exitNode whether a new device can route all its traffic through the gateways
      * @param nodes the nodes, ordered by name
      */
-    public record Account(UserInfo user, int maxNodes, List<OwnedNode> nodes) {}
+    public record Account(
+            String user,
+            @Nullable String warning,
+            int maxNodes,
+            @Nullable String addRefusal,
+            boolean exitNode,
+            List<OwnedNode> nodes) {}
+
+    /** The status of a node, in the words of its owner. */
+    public enum OwnedNodeStatus implements TextEnum {
+        /** The node has just been added, and has not reported yet. */
+        CONNECTING,
+        CONNECTED,
+        NOT_CONNECTED,
+        /** An operator has yet to approve the node. */
+        AWAITING_APPROVAL,
+        /** An operator has quarantined the node, so its owner can neither renew nor remove it. */
+        BLOCKED,
+        EXPIRED
+    }
 
     /**
      * A node as its owner sees it.
@@ -49,17 +69,19 @@ public final class AccountMessages {
      * @param joined when it was added
      * @param expires when it loses access unless the user renews it
      * @param expiresSoon whether it is time to warn the user
+     * @param renewable whether a renewal would give it access
      */
     public record OwnedNode(
             NodeId id,
             NodeName name,
             NodeRole role,
-            @TextOf(NodeInfo.Status.class) String status,
+            OwnedNodeStatus status,
             List<Address> addresses,
             @Nullable String os,
             Instant joined,
             @Nullable Instant expires,
-            boolean expiresSoon) {}
+            boolean expiresSoon,
+            boolean renewable) {}
 
     /**
      * A reference to a node's request for approval.

@@ -7,8 +7,13 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
@@ -19,13 +24,14 @@ import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.identity.EnrollmentService;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.identity.AccountMessages.AccountCredential;
 import io.wgfabric.manager.internal.identity.AccountMessages.NodeApproval;
+import io.wgfabric.manager.internal.identity.AccountMessages.OwnedNodeStatus;
 import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
-import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
 import io.wgfabric.manager.internal.rest.CsrfGuard;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.WebUiAssets;
@@ -40,12 +46,16 @@ import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInRequest;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInResult;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** REST endpoints with which users add, renew and remove their own nodes. They need no role. */
 public final class AccountResource {
@@ -155,17 +165,57 @@ public final class AccountResource {
 
     private AccountMessages.Account account(RestExchange exchange, FabricStateView view) {
         User user = UserDirectory.find(view, exchange.actor().id());
+        Message problem =
+                user.accessProblem(view.cluster().map(Cluster::provider).orElse(null));
         return new AccountMessages.Account(
-                UserDirectory.describer(view).apply(user),
+                user.name(),
+                problem == null ? expiryWarning(view, user) : UserMessages.describe(problem),
                 view.cluster()
                         .map(Cluster::provider)
                         .map(IdentityProvider::nodes)
                         .map(IdentityProvider.UserNodes::maxPerUser)
                         .orElse(0),
+                addRefusal(exchange.actor()),
+                context.devices().offersExitNode(view),
                 ownNodes(exchange, view)
                         .sorted(Comparator.comparing(Node::name))
-                        .map(node -> row(view, node))
+                        .map(node -> row(view, node, problem == null))
                         .toList());
+    }
+
+    private static @Nullable String expiryWarning(FabricStateView view, User user) {
+        Instant end = UserDirectory.describer(view).apply(user).accessEnds();
+        return end == null
+                ? null
+                : "your account could not be confirmed; sign in again, or your devices lose access at "
+                        + end.truncatedTo(ChronoUnit.MINUTES);
+    }
+
+    /** Asks the state machine, so that the page offers exactly what it would accept. */
+    private @Nullable String addRefusal(Actor user) {
+        try {
+            context.fabric().preview(List.of(Map.entry(user, new EnrollNode(TokenId.of(0), NodeRole.DEVICE))));
+            return null;
+        } catch (CommandRejectedException e) {
+            return UserMessages.describe(e.rejection().detail());
+        }
+    }
+
+    private OwnedNodeStatus status(Node node) {
+        return switch (node.state()) {
+            case PENDING -> OwnedNodeStatus.AWAITING_APPROVAL;
+            case QUARANTINED -> OwnedNodeStatus.BLOCKED;
+            case EXPIRED -> OwnedNodeStatus.EXPIRED;
+            case ACTIVE ->
+                switch (context.presence().status(node)) {
+                    case ONLINE -> OwnedNodeStatus.CONNECTED;
+                    case SUSPECT ->
+                        node.hasAgent() && context.presence().last(node.id()).isEmpty()
+                                ? OwnedNodeStatus.CONNECTING
+                                : OwnedNodeStatus.NOT_CONNECTED;
+                    case OFFLINE -> OwnedNodeStatus.NOT_CONNECTED;
+                };
+        };
     }
 
     private static Stream<Node> ownNodes(RestExchange exchange, FabricStateView view) {
@@ -173,14 +223,14 @@ public final class AccountResource {
         return view.nodes().stream().filter(node -> node.isOwnedBy(user));
     }
 
-    private AccountMessages.OwnedNode row(FabricStateView view, Node node) {
+    private AccountMessages.OwnedNode row(FabricStateView view, Node node, boolean hasAccess) {
         Optional<SignInStatus> signIn =
                 SignInExpiry.of(view, node, context.fabric().time());
         return new AccountMessages.OwnedNode(
                 node.id(),
                 node.name(),
                 node.role(),
-                NodeInfoMapper.status(node, context.presence()),
+                status(node),
                 node.addresses(),
                 context.presence()
                         .last(node.id())
@@ -188,7 +238,8 @@ public final class AccountResource {
                         .orElse(null),
                 node.joined(),
                 signIn.map(SignInStatus::expires).orElse(null),
-                node.isActive() && signIn.filter(SignInStatus::expiresSoon).isPresent());
+                node.isActive() && signIn.filter(SignInStatus::expiresSoon).isPresent(),
+                hasAccess && (node.isActive() || node.isExpired()));
     }
 
     private void previewApproval(RestExchange exchange) {
@@ -235,7 +286,7 @@ public final class AccountResource {
                         .map(RemovedNode::node)
                         .filter(removed -> removed.isOwnedBy(exchange.actor().id())))
                 .orElseThrow(() -> new ProblemDetailsException(
-                        404, ProblemType.NODE_UNKNOWN, "you own no such node; reload the page"));
+                        404, ProblemType.NODE_UNKNOWN, "you have no such device; reload the page"));
         support.respondToCommand(exchange, command.apply(node.id()), 200, view -> account(exchange, view));
     }
 }

@@ -9,6 +9,9 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
@@ -93,8 +96,8 @@ public final class NodeSignInBroker {
                 ? null
                 : ownerOf(node.node())
                         .map(NodeOwner::expires)
-                        .orElseThrow(() -> invalid(
-                                "this node needs no sign-in: it joined with a token, or is no longer a member"));
+                        .orElseThrow(
+                                () -> invalid("this device needs no sign-in, or is no longer part of the network"));
         var request = new Request(
                 node,
                 source,
@@ -220,7 +223,7 @@ public final class NodeSignInBroker {
             return submit(user, new RenewSignIn(requireOwned(user, node).id()));
         }
         if (fabric.view().token(request.token()).isPresent()) {
-            throw invalid("this node has already been approved; check its terminal");
+            throw invalid("this device has already been approved; check its terminal");
         }
         return submit(user, new EnrollNode(request.token(), NodeRole.PEER));
     }
@@ -230,7 +233,7 @@ public final class NodeSignInBroker {
                 .node(id)
                 .filter(node -> node.isOwnedBy(user.id()))
                 .orElseThrow(() -> new ProblemDetailsException(
-                        403, ProblemType.NOT_ALLOWED, "this node belongs to another user; sign in as its owner"));
+                        403, ProblemType.NOT_ALLOWED, "this device belongs to another user; sign in as its owner"));
     }
 
     private CompletionStage<Void> submit(Actor user, Command command) {
@@ -246,11 +249,8 @@ public final class NodeSignInBroker {
         return oidc.store()
                 .provider()
                 .filter(provider -> provider.nodes() != null)
-                .orElseThrow(
-                        () -> new ProblemDetailsException(
-                                403,
-                                ProblemType.NOT_ALLOWED,
-                                "users cannot add nodes to this cluster; ask an admin for a join token, or to set signIn.nodes"));
+                .orElseThrow(() -> new CommandRejectedException(
+                        new CommandRejection(ProblemType.NOT_ALLOWED, MessageCode.USER_NODES_DISABLED.with())));
     }
 
     private <T> String seal(SealedTokenType<T> type, T content) {
@@ -260,7 +260,7 @@ public final class NodeSignInBroker {
     private <T> T open(SealedTokenType<T> type, String text, Function<T, Request> request) {
         return type.open(oidc.store().sessionCipher(), requireProvider(), text)
                 .filter(content -> fabric.time().isBefore(request.apply(content).until()))
-                .orElseThrow(
-                        () -> invalid("this sign-in has expired or is incomplete; run the command on the node again"));
+                .orElseThrow(() ->
+                        invalid("this sign-in has expired or is incomplete; run the command on the device again"));
     }
 }

@@ -8,9 +8,12 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.UnavailableException;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -39,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class UserSessions {
+    private static final System.Logger LOGGER = System.getLogger(UserSessions.class.getName());
+
     /** The maximum burst of sign-ins per user. Each is an entry in the audit log. */
     private static final int SIGN_IN_BURST = 60;
 
@@ -92,15 +97,22 @@ final class UserSessions {
         var claimed = new Actor.User(provider.issuer(), verified.subject(), verified.name(), role);
         CommandOutcome outcome = record(Actor.user(claimed, source), verified, tokens.refreshToken());
         if (scope == Scope.ROLE && role == null) {
-            throw new SignInRejectedException(verified.name()
-                    + " is in no group that has a role in this cluster; signIn.roles maps no value of the '"
-                    + provider.groupsClaim() + "' claim: " + verified.groups());
+            // Users who only want to add a device also try this sign-in, so the setting is named only in the log.
+            LOGGER.log(
+                    System.Logger.Level.INFO,
+                    "Refused the sign-in of {0} as an operator: signIn.roles maps no value of the claim {1}: {2}",
+                    UserSyntax.isValidName(verified.name()) ? verified.name() : claimed.id(),
+                    provider.groupsClaim(),
+                    verified.groups().stream().filter(UserSyntax::isValidGroup).toList());
+            throw new SignInRejectedException(verified.name() + " is in no group that has a role in this cluster; "
+                    + (provider.nodes() == null ? "" : "open 'My devices' to connect your own devices, or ")
+                    + "ask your administrator for a role");
         }
         Revision revision = outcome.orThrow().revision();
         User user = fabric.view().user(claimed.id()).orElseThrow();
         Message problem = scope == Scope.ROLE ? user.accountProblem(provider) : user.accessProblem(provider);
         if (problem != null) {
-            throw new ProblemDetailsException(403, ProblemType.NOT_ALLOWED, problem.toString());
+            throw new CommandRejectedException(new CommandRejection(ProblemType.NOT_ALLOWED, problem));
         }
         return new Session(user.id(), scope, revision, fabric.time().plus(scope.lifetime));
     }

@@ -7,6 +7,9 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.manager.internal.identity.UserErrorReporter;
 import io.wgfabric.manager.internal.metrics.ManagerMetrics;
 import io.wgfabric.manager.internal.rest.AuthFilter;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
@@ -14,12 +17,15 @@ import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
@@ -32,6 +38,7 @@ public final class NodeJoinResource {
     private final AsyncRestResponder support;
     private final AuthFilter auth;
     private final ManagerMetrics metrics;
+    private final UserErrorReporter userErrors = new UserErrorReporter();
 
     public NodeJoinResource(
             RestApiDependencies context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
@@ -72,13 +79,32 @@ public final class NodeJoinResource {
         exchange.noStore();
         Executor verifier = validToken ? context.fabric().workers() : Runnable::run;
         CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress(), verifier);
-        support.respondAsync(exchange, result.whenComplete((response, failure) -> {
-            metrics.recordJoin(failure, System.nanoTime() - startNanos);
-            if (failure == null) {
-                NodeId node = response.node().id();
-                exchange.request().connection().markAuthenticated(node.text());
-            }
-        }));
+        support.respondAsync(
+                exchange,
+                result.whenComplete((response, failure) -> {
+                            metrics.recordJoin(failure, System.nanoTime() - startNanos);
+                            if (failure == null) {
+                                NodeId node = response.node().id();
+                                exchange.request().connection().markAuthenticated(node.text());
+                            }
+                        })
+                        .exceptionallyCompose(failure -> CompletableFuture.failedStage(
+                                validToken
+                                                && ProblemDetails.unwrap(failure) instanceof CommandRejectedException
+                                                && isFromSignIn(request.token())
+                                        ? new ProblemDetailsException(
+                                                userErrors.report("POST /v1/join", caller.remoteAddress(), failure))
+                                        : failure)));
+    }
+
+    /** Returns whether a user has obtained the token by signing in, and will therefore read the error. */
+    private boolean isFromSignIn(String token) {
+        return context.keyring().tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid
+                && context.fabric()
+                        .view()
+                        .token(valid.token().id())
+                        .filter(stored -> stored.origin() == Token.Origin.SIGN_IN)
+                        .isPresent();
     }
 
     private static JoinRequest parseRequest(RestExchange exchange) {

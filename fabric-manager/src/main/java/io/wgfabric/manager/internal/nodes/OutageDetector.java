@@ -14,6 +14,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeApi.Outage;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ReplicatedHostSettings;
 import io.wgfabric.manager.internal.storage.ServerSettings;
@@ -68,6 +69,15 @@ public final class OutageDetector {
         detector.checkRecords(record -> record.host().equals(Optional.of(node.name())));
         detector.checkPolicies(List.of(node), PolicySelector.of(node.name())::equals);
         return detector.outages.stream().limit(MAX_OUTAGES).toList();
+    }
+
+    /** Returns what the cluster lacks now, according to the heartbeats that this manager knows. */
+    public static List<Outage> current(FabricStateView view, NodePresenceTracker presence) {
+        return current(
+                view,
+                presence::hasTunnel,
+                view.nodes().stream()
+                        .anyMatch(node -> presence.liveSession(node.id()).isPresent()));
     }
 
     /**

@@ -73,12 +73,7 @@ public final class OutageResource {
 
     private List<Outage> detect(FabricStateView view, List<NodeId> without) {
         return without.isEmpty()
-                ? OutageDetector.current(
-                        view,
-                        presence::hasTunnel,
-                        view.nodes().stream()
-                                .anyMatch(
-                                        node -> presence.liveSession(node.id()).isPresent()))
+                ? OutageDetector.current(view, presence)
                 : OutageDetector.without(
                         view,
                         without.stream().flatMap(id -> view.node(id).stream()).toList());

@@ -8,6 +8,8 @@ import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.identity.OidcAuthenticator;
+import io.wgfabric.manager.internal.identity.UserErrorReporter;
+import io.wgfabric.manager.internal.identity.UserMessages;
 import io.wgfabric.manager.internal.identity.UserRecheckController;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.manager.internal.metrics.ManagerMetrics;
@@ -83,6 +85,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final ManagerMetrics metrics;
     private final List<ApiRoute> apiRoutes;
     private final RequestRouter router;
+    private final UserErrorReporter userErrors = new UserErrorReporter();
 
     /** Creates the REST service. It subscribes to cluster state changes until it is closed. */
     public RestService(RestApiDependencies context) {
@@ -210,7 +213,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
                         ? knownCaller
                         : auth.authenticate(chain, authorization, session, request.remoteAddress(), exempt))
                 .thenCompose(caller -> dispatch(request, match, caller, session, headers))
-                .exceptionally(failure -> reject(request, failure))
+                .exceptionally(failure -> UserMessages.isForUsers(match.route())
+                        ? rejectUser(request, match.route(), failure)
+                        : reject(request, failure))
                 .thenApply(response -> {
                     if (response.stream() == null && request.bodyStream() == null) {
                         long nanos = System.nanoTime() - startNanos;
@@ -251,8 +256,15 @@ public final class RestService implements RequestHandler, AutoCloseable {
         return exchange.response();
     }
 
+    private RestResponse rejectUser(RestRequest request, ApiRoute route, Throwable failure) {
+        return reject(request, failure, userErrors.report(route.name(), request.remoteAddress(), failure));
+    }
+
     private RestResponse reject(RestRequest request, Throwable failure) {
-        ProblemDetails problem = ProblemDetails.of(failure);
+        return reject(request, failure, ProblemDetails.of(failure));
+    }
+
+    private RestResponse reject(RestRequest request, Throwable failure, ProblemDetails problem) {
         if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
             LOGGER.log(Level.ERROR, "Failed to handle " + request, ProblemDetails.unwrap(failure));
         }

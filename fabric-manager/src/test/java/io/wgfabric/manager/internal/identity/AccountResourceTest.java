@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.manager.internal.rest.FakeIdentityProvider;
 import io.wgfabric.manager.internal.rest.ManagerTestBase;
 import io.wgfabric.manager.internal.rest.TestIdentities;
@@ -120,6 +121,32 @@ class AccountResourceTest extends ManagerTestBase {
 
         assertStatus(200, alice.send("DELETE", "/v1/account/nodes/phone"));
         assertEquals(List.of(), nodesOf(alice));
+    }
+
+    @Test
+    void newLaptopIsConnectingAndItsAgentGetsTheWordingForUsers() throws Exception {
+        TestRestClient agent = manager.clientFor(identities.join("laptop"));
+        assertEquals(
+                "connecting",
+                alice.send("GET", "/v1/account").json().at("/nodes/0/status").asString());
+
+        assertStatus(200, manager.operatorClient().send("POST", "/v1/users/alice/suspend", Map.of("reason", "audit")));
+
+        assertEquals(
+                "node laptop is expired: your account is suspended; contact your administrator",
+                agent.send("GET", "/v1/netmap").json().path("detail").asString());
+    }
+
+    @Test
+    void refusedJoinAfterASignInGetsTheWordingForUsers() throws Exception {
+        NodeSignIn signIn = identities.startNodeSignIn(null);
+        assertStatus(204, alice.send("POST", APPROVALS, link(signIn)));
+        String token = poll(signIn).path("token").asString();
+        manager.submit(new QuarantineNode(identities.join("stolen").id(), "stolen"));
+
+        assertEquals(
+                "you cannot add a device while one of yours is blocked; contact your administrator",
+                postJoin(peerJoinRequest(token, "laptop")).json().path("detail").asString());
     }
 
     @Test

@@ -11,7 +11,9 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import com.nimbusds.oauth2.sdk.util.URLUtils;
 import io.wgfabric.manager.internal.rest.FakeIdentityProvider;
+import io.wgfabric.manager.internal.server.CapturedLog;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -108,13 +110,28 @@ class OidcConformanceTest extends SingleSignOnTestBase {
             email                   | {"email": "admins"}                         | 401 | 'email_verified'
             roles                   | {"groups": ["admins"]}                      | 401 | no 'roles' claim
             roles                   | {"roles": {"admins": {"1": "example.com"}}} | 200 | credential
-            roles                   | {"roles": {"admins": false}}                | 401 | 'roles' claim: []
             hd                      | {"hd": "admins"}                            | 200 | credential
-            groups                  | {"groups": ["/admins"]}                     | 401 | 'groups' claim: [/admins]
             groups                  | {"groups": [{"name": "admins"}]}            | 401 | list of strings
             groups                  | {"_claim_names": {"groups": "src1"}}        | 401 | fewer groups
             """)
     void readsGroupsOrNamesTheClaim(String claim, String claims, int status, String text) throws Exception {
+        assertSignIn(claim, claims, status, text);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            roles  | {"roles": {"admins": false}} | claim roles: []
+            groups | {"groups": ["/admins"]}      | claim groups: [/admins]
+            """)
+    void logsTheGroupsOfAUserWithoutARole(String claim, String claims, String logged) throws Exception {
+        try (CapturedLog log = CapturedLog.start()) {
+            assertSignIn(claim, claims, 401, "ask your administrator");
+
+            assertTrue(new String(log.text(), StandardCharsets.UTF_8).contains(logged), logged);
+        }
+    }
+
+    private void assertSignIn(String claim, String claims, int status, String text) throws Exception {
         configure(Map.of("groupsClaim", claim));
         provider.reply("/userinfo", 200, Map.of("sub", "1"));
         JWTClaimsSet.Builder token = alice().claim("groups", null);

@@ -5,6 +5,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.manager.internal.identity.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
@@ -161,8 +162,7 @@ public enum AccessRequirement {
                 asOf,
                 403,
                 node.isExpired() ? ProblemType.NODE_EXPIRED : ProblemType.NODE_QUARANTINED,
-                "node " + node.name() + " is " + node.state().text() + ": "
-                        + node.status().cause());
+                "node " + node.name() + " is " + node.state().text() + ": " + UserMessages.describeExclusion(node));
     }
 
     public static String pendingMessage(Node node) {
