@@ -5,28 +5,23 @@ import static io.wgfabric.webui.BrowserTestActions.button;
 import static io.wgfabric.webui.BrowserTestActions.heading;
 import static io.wgfabric.webui.BrowserTestActions.navigate;
 import static io.wgfabric.webui.BrowserTestActions.row;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.microsoft.playwright.Route;
-import com.nimbusds.oauth2.sdk.util.MultivaluedMapUtils;
-import com.nimbusds.oauth2.sdk.util.URLUtils;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.identity.OperatorRole;
-import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
-import io.wgfabric.manager.internal.rest.FakeIdentityProvider;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import java.io.IOException;
-import java.net.URI;
-import java.time.Duration;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,28 +29,13 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests the pages on which a user without a role approves and manages their own nodes, at the width of a phone. */
 class AccountBrowserTest extends BrowserTestBase {
-    private FakeIdentityProvider provider;
-    private String group = "staff";
+    private BrowserIdentityProvider provider;
 
     @BeforeEach
     void startProvider() throws IOException {
-        provider = new FakeIdentityProvider(InstantSource.system());
-        var nodes =
-                new IdentityProvider.UserNodes(new TreeSet<>(List.of("staff")), 2, Duration.ofDays(30), false, true);
-        fabric.submit(new SetIdentityProvider(new IdentityProvider(
-                provider.issuer(),
-                FakeIdentityProvider.CLIENT,
-                List.of("openid"),
-                "groups",
-                Map.of("admins", OperatorRole.ADMIN),
-                Duration.ofMinutes(10),
-                Duration.ofDays(1),
-                null,
-                null,
-                null,
-                nodes)));
+        provider = new BrowserIdentityProvider(fabric, 2);
         page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.PHONE, fabric.port());
-        page.route(url -> url.startsWith(provider.issuer()), this::authorize);
+        provider.serve(page);
     }
 
     @AfterEach
@@ -63,21 +43,15 @@ class AccountBrowserTest extends BrowserTestBase {
         provider.close();
     }
 
-    /** Stands in for the provider's sign-in page, and returns at once with a code for Alice. */
-    private void authorize(Route route) {
-        Map<String, String> query = MultivaluedMapUtils.toSingleValuedMap(
-                URLUtils.parseParameters(URI.create(route.request().url()).getRawQuery()));
-        provider.nextIdToken = assertDoesNotThrow(() -> provider.sign(
-                provider.claims("1", "alice").claim("groups", List.of(group)).claim("nonce", query.get("nonce"))));
-        route.fulfill(new Route.FulfillOptions()
-                .setStatus(302)
-                .setHeaders(Map.of("Location", query.get("redirect_uri") + "?code=c&state=" + query.get("state"))));
-    }
-
     private void signInToAccount() {
         page.getByText("My devices").click();
         assertThat(heading(page, "My devices")).isVisible();
         button(page, "Sign in").click();
+    }
+
+    private void addDevice(String name) {
+        page.locator("#name").fill(name);
+        button(page, "Add device").click();
     }
 
     private Instant expiryOf(NodeId node) {
@@ -109,6 +83,7 @@ class AccountBrowserTest extends BrowserTestBase {
         JsonNode result = call("POST", "/v1/join/sign-in/result", Map.of("secret", signIn.path("secret")));
         NodeId laptop = fabric.nodes.join("laptop", result.path("token").asString());
         assertThat(row(page, "macOS")).containsText("in 30 d");
+        button(page, "Linux").click();
         assertThat(page.locator(".joinline")).containsText("--login");
         assertAccessible("my devices");
 
@@ -125,40 +100,91 @@ class AccountBrowserTest extends BrowserTestBase {
     @Test
     void addsPhonesUpToTheLimitAndOperatorSeesThemExpire() {
         signInToAccount();
-        button(page, "Add a phone").click();
-        for (String name : List.of("phone", "tablet")) {
-            page.locator("#name").fill(name);
-            button(page, "Add device").click();
-            assertThat(page.getByAltText("Configuration for " + name)).isVisible();
-            assertThat(row(page, name)).isVisible();
-        }
+        button(page, "iPhone or iPad").click();
+        assertThat(page.getByLabel("Route all traffic")).isHidden();
         assertAccessible("add a phone");
-        page.locator("#name").fill("third");
-        int status = page.waitForResponse("**/device-tokens", button(page, "Add device")::click)
-                .status();
-        assertThat(page.locator("#messages.wrong")).containsText("alice");
-        browser.discardErrorsWithStatus(status);
-        button(page, "Sign out").click();
+        addDevice("Alice’s iPhone");
+        assertThat(page.getByAltText("Configuration for alices-iphone")).isVisible();
+        assertThat(row(page, "alices-iphone")).containsText("not connected");
+
+        button(page, "Done").click();
+        button(page, "Windows").click();
+        addDevice("Büro-PC (2. OG)");
+        assertThat(row(page, "buro-pc-2-og")).isVisible();
+
+        assertThat(page.locator("main")).containsText("Import tunnel(s) from file");
         assertThat(page.locator("img.qr")).hasCount(0);
+        button(page, "Done").click();
+        assertThat(page.getByText("You have reached your limit of devices")).isVisible();
+        assertThat(button(page, "Android")).isHidden();
+
+        button(page, "Sign out").click();
+        assertThat(page.locator("tbody tr")).hasCount(0);
 
         fabric.submit(new SetIdentityProvider(null));
         page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
         assertThat(page.locator(".issues")).containsText("phone has expired");
         assertTexts("#alarm, .issues h2", "2 issues need attention", "2 issues need attention");
-        BrowserTestActions.openNode(page, "phone");
+        BrowserTestActions.openNode(page, "alices-iphone");
         assertThat(page.locator("main")).containsText("This node is expired");
         button(page, "Remove").click();
         assertThat(page.locator("#dialog")).containsText("does not revoke its enrollment link");
     }
 
     @Test
-    void explainsRefusalAndReturnsToSignInWhenCredentialEnds() {
-        group = "guests";
+    void derivesANameFromAnyTextAndOffersAFullTunnelOnlyWithAnExitNode() throws Exception {
+        NodeId gateway = fabric.nodeId("m1");
+        List<Prefix> everything = List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"));
+        fabric.submit(new AdvertiseRoutes(gateway, everything));
+        fabric.submit(new ApproveRoutes(gateway, everything, false));
         signInToAccount();
-        assertThat(page.locator("main [role=alert]")).containsText("group");
+        button(page, "macOS").click();
+        Map.of(
+                        "Телефон",
+                        "device",
+                        "2024",
+                        "device-2024",
+                        "  Søren’s 📱 Straße ",
+                        "sorens-strasse",
+                        "a".repeat(62) + " b",
+                        "a".repeat(62))
+                .forEach((typed, derived) -> {
+                    page.locator("#name").fill(typed);
+                    assertTexts(".hint .mono", derived);
+                });
+
+        page.getByLabel("Route all traffic").check();
+        addDevice("localhost");
+        Path file = page.waitForDownload(button(page, "Download")::click).path();
+        assertTrue(Files.readString(file).contains("AllowedIPs = 0.0.0.0/0"));
+        assertThat(row(page, "localhost-")).isVisible();
+    }
+
+    @Test
+    void blockedDeviceOffersNoAction() {
+        signInToAccount();
+        button(page, "Android").click();
+        addDevice("Pixel");
+        assertThat(row(page, "pixel")).isVisible();
+        button(page, "Done").click();
+
+        fabric.submit(new QuarantineNode(fabric.nodeId("pixel"), "under investigation"));
+
+        assertTexts("tbody .status", "blocked");
+        assertThat(page.locator("main button:visible")).hasCount(0);
+        assertThat(page.locator("main")).not().containsText("investigation");
+    }
+
+    @Test
+    void explainsRefusalAndReturnsToSignInWhenCredentialEnds() {
+        provider.group = "guests";
+        signInToAccount();
+        assertThat(page.locator("main [role=alert]"))
+                .hasText(
+                        "Your account is not allowed to connect devices to this network; ask your administrator for access.");
         browser.discardErrorsWithStatus(403);
 
-        group = "staff";
+        provider.group = "staff";
         button(page, "Sign in").click();
         assertTexts(".empty", "You have no devices yet.");
         fabric.submit(new SetIdentityProvider(null));
@@ -168,7 +194,7 @@ class AccountBrowserTest extends BrowserTestBase {
 
     @Test
     void operatorSignInStillOpensTheOverview() {
-        group = "admins";
+        provider.group = "admins";
         button(page, "Sign in with 127.0.0.1").click();
         assertThat(heading(page, "Overview")).isVisible();
         navigate(page, "Operators");

@@ -11,6 +11,7 @@ import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -46,7 +47,7 @@ abstract class BrowserTestBase {
     }
 
     /** Sends a request as the admin. */
-    JsonNode call(String method, String path, Object body) throws IOException {
+    JsonNode call(String method, String path, @Nullable Object body) throws IOException {
         return ManagerApiClientFactory.forOperator(fabric.adminFile()).call(method, path, body, JsonNode.class);
     }
 

@@ -109,7 +109,7 @@ class CommonTasksBrowserTest {
             fabric.nodes.join("gw-1", issuing.toCompletableFuture().join().text());
             BrowserTestActions.button(page.locator(".issues"), "Approve").click();
             confirm("Approve");
-            assertThat(page.locator("main")).containsText("All nodes are healthy");
+            assertThat(page.locator("main")).containsText("Nothing needs attention");
         });
         runTask("rename and tag", () -> {
             BrowserTestActions.navigate(page, "Nodes");

@@ -134,14 +134,12 @@ class DocumentationScreenshotsTest {
         try (HeadlessBrowser browser = new HeadlessBrowser();
                 BrowserTestCluster fabric = startCluster("few", 3)) {
             Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
-            assertThat(page.locator("main")).containsText("All nodes are healthy");
+            assertThat(page.locator("main")).containsText("Nothing needs attention");
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
                 fabric.nodes.join(name, fabric.createToken(1));
             }
-            assertThat(page.locator(".dot.online")).hasCount(6);
-            assertThat(page.locator("line.pair.relayed")).not().hasCount(0);
-            assertThat(page.locator("line.pair.idle")).hasCount(0);
             BrowserTestActions.navigate(page, "Mesh");
+            assertThat(page.locator(".dot.online")).hasCount(6);
             assertThat(page.locator("line.pair")).hasCount(15);
             for (String state : List.of("idle", "direct", "relayed")) {
                 assertThat(page.locator("line.pair." + state)).not().hasCount(0);

@@ -60,8 +60,8 @@ final class KeptLabTest {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             Page page = browser.newPage(new HeadlessBrowser.DisplayProfile(1440, 900, false));
             page.navigate(find(LINK, lab.output()));
-            assertThat(page.getByText("All nodes are healthy")).isVisible();
-            assertThat(page.locator("main")).containsText("p6");
+            assertThat(page.getByText("Nothing needs attention")).isVisible();
+            assertThat(page.locator("main")).containsText("9 of 9");
             assertThat(page.locator("main[aria-busy]")).hasCount(0);
             page.screenshot(new Page.ScreenshotOptions().setPath(SCREENSHOT));
 
@@ -75,7 +75,7 @@ final class KeptLabTest {
             run(0, "./fabric lab kill " + leader);
             assertThat(page.getByText(leader + MANAGER_DOWN)).isVisible();
             run(0, "./fabric lab start " + leader);
-            assertThat(page.getByText("All nodes are healthy")).isVisible();
+            assertThat(page.getByText("Nothing needs attention")).isVisible();
 
             assertTrue(run(0, "./fabric lab kill " + uiManager).contains("lab link"));
             assertThat(heading(page, "Sign in")).isVisible();

@@ -234,5 +234,6 @@ class NodePagesBrowserTest extends BrowserTestBase {
         assertTexts("h1", "camera.acme");
         page.locator("main a[href*='tenant=acme']").click();
         assertTexts("main tbody th a", "camera.acme");
+        assertTexts("main tbody .tags", "tenant:acme");
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.webui;
 
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.nodes.TrafficStats;
@@ -46,6 +47,7 @@ final class SimulatedNodes implements AutoCloseable {
     private final Map<String, HeartbeatSender> senders = new ConcurrentSkipListMap<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final Set<String> stopped = ConcurrentHashMap.newKeySet();
+    private final Map<String, List<NodeName>> services = new ConcurrentHashMap<>();
     private int rounds;
 
     SimulatedNodes(Path root, PairReporter pairReporter) {
@@ -67,6 +69,11 @@ final class SimulatedNodes implements AutoCloseable {
         HeartbeatSender sender = new HeartbeatSender(store.identity().node(), NodeClientFactory.of(store));
         senders.put(name, sender);
         return sender.id();
+    }
+
+    /** Makes a node announce a service in its heartbeats. */
+    void announce(String name, String service) {
+        services.put(name, List.of(new NodeName(service)));
     }
 
     /** Stops a node's heartbeats. The other nodes then report their sessions with it as expired. */
@@ -126,6 +133,7 @@ final class SimulatedNodes implements AutoCloseable {
         return Heartbeat.builder(1, new Revision(1), Revision.ZERO, version, BACKEND)
                 .os(name.contains("laptop") ? "macOS" : "Linux")
                 .peers(live)
+                .services(services.getOrDefault(name, List.of()))
                 .traffic(traffic)
                 .tunnels(sample)
                 .build();

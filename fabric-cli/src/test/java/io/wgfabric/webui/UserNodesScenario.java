@@ -168,8 +168,8 @@ final class UserNodesScenario implements AutoCloseable {
 
     private void phoneIsAddedAndRemoved(Page page) {
         assertThat(row(page, "erin-laptop")).isVisible();
-        button(page, "Add a phone").click();
-        page.getByLabel("Name").fill("erin-phone");
+        button(page, "Android").click();
+        page.getByLabel("Name").fill("Erin Phone");
         button(page, "Add device").click();
         assertThat(row(page, "erin-phone")).isVisible();
         assertThat(row(page, "frank-laptop")).hasCount(0);
@@ -225,7 +225,7 @@ final class UserNodesScenario implements AutoCloseable {
             provider.setEnabled(pki, "erin", false);
             assertWithin(RECHECK, "cut after disabling the user", traffic.awaitCut());
         }
-        assertExpired(erin, "no longer confirms user erin");
+        assertExpired(erin, "no longer confirms user erin", "your account could not be confirmed");
         provider.setEnabled(pki, "erin", true);
         report("access after enabling the user", awaitReachable(erin.userPort()));
     }
@@ -264,7 +264,7 @@ final class UserNodesScenario implements AutoCloseable {
                 Duration late = Duration.between(start, Instant.now()).minus(MAX_UNCONFIRMED);
                 assertFalse(late.isNegative(), "access ended before the limit");
                 assertWithin(RECHECK.multipliedBy(2), "cut after the limit of an outage", late);
-                assertExpired(erin, "longer than signIn.maxUnconfirmed allows");
+                assertExpired(erin, "longer than signIn.maxUnconfirmed allows", "your account could not be confirmed");
                 assertContains("unconfirmed", admin("user", "list"));
             } finally {
                 provider.setReachable(true);
@@ -287,14 +287,14 @@ final class UserNodesScenario implements AutoCloseable {
             Duration late = traffic.awaitCut().minus(remaining);
             assertWithin(Duration.ZERO, "cut after the expiry", late);
         }
-        assertExpired(erin, "the sign-in of its owner erin has expired");
+        assertExpired(erin, "the sign-in of its owner erin has expired", "your sign-in has expired");
 
         CliProcess login = start("peer", "login", "--data=" + erin.data());
         confirmDeviceCode(login, "erin");
         login.awaitSuccess();
         report("access after renewing the expired node", awaitReachable(erin.userPort()));
         assertFalse(awaitStatus(erin, "is up").contains("fabric peer login"));
-        assertExpired(frank, "the sign-in of its owner frank has expired");
+        assertExpired(frank, "the sign-in of its owner frank has expired", "your sign-in has expired");
     }
 
     private void refreshTokensStaySecret() throws IOException {
@@ -376,11 +376,12 @@ final class UserNodesScenario implements AutoCloseable {
         provider.confirmDevice(page, user);
     }
 
-    private void assertExpired(Laptop laptop, String reason) throws IOException {
+    private void assertExpired(Laptop laptop, String cause, String reason) throws IOException {
         laptop.agent().awaitOutput(reason);
         String status = awaitStatus(laptop, reason);
         assertFalse(status.contains("is up") || status.contains("direct"), status);
         assertFalse(isReachable(laptop.groupPort()));
+        assertContains(cause, admin("node", "show", String.valueOf(laptop.data().getFileName())));
         assertContains(String.valueOf(laptop.data().getFileName()), admin("node", "list", "--status", "expired"));
     }
 

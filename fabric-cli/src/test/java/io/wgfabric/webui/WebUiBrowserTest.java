@@ -364,13 +364,20 @@ class WebUiBrowserTest {
         Page phone = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
         phone.navigate("about:blank");
         phone.navigate(link);
-        phone.getByLabel("Name").fill("phone-1");
+        BrowserTestActions.button(phone, "Android").click();
+        phone.getByLabel("Name").fill("Phone #1");
         BrowserTestActions.button(phone, "Add device").click();
         String file = scanQrCode(phone);
         Download download = phone.waitForDownload(BrowserTestActions.button(phone, "Download")::click);
         assertTrue(file.startsWith("[Interface]\nPrivateKey = "));
         assertEquals(file, Files.readString(download.path()));
         assertTrue(download.suggestedFilename().matches("phone-1-[0-9a-f]{3}\\.conf"));
+
+        phone.navigate("about:blank");
+        phone.navigate(link);
+        assertThat(phone.locator("main")).containsText("was already used; ask your administrator for a new one.");
+        assertThat(phone.locator("main button:visible")).hasCount(0);
+        browser.discardErrorsWithStatus(403);
 
         BrowserTestActions.navigate(page, "Devices");
         page.getByLabel("Name").fill("laptop-1");

@@ -9,7 +9,7 @@ export const description = "With a policy, traffic that no rule allows is denied
 
 function accessCheck() {
   const output = el("p", { role: "status" });
-  const fields = [["From", "web-1"], ["To", "db-1"], ["Port", "tcp/5432"]]
+  const fields = [["From", "web-1 or user:alice"], ["To", "db-1 or service:orders"], ["Port", "tcp/5432"]]
     .map(([label, placeholder]) => field(label, input(label.toLowerCase(), { required: true, class: "mono", placeholder })));
   return el("section", { class: "card stack" }, el("h2", {}, "Check the active policy"), form("Check access", fields, async (values) => {
     try {

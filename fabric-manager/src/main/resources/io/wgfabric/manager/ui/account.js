@@ -1,13 +1,15 @@
 // The pages on which users approve, renew and remove their own nodes. They need no role, and the credential stays in memory.
 import { get, mutate, redeem, sendAs } from "./api.js";
-import { copy } from "./clipboard.js";
-import { addDeviceForm } from "./devices.js";
 import { confirmDialog, notify, runAction } from "./dialog.js";
-import { button, count, download, el, mono, properties, relativeTime, render, status, twoLines } from "./dom.js";
+import { breakable, button, count, download, el, mono, properties, relativeTime, render, status, twoLines } from "./dom.js";
+import { enrollmentCard, sentence } from "./enroll.js";
 import { redirectToProvider } from "./provider.js";
 import { table } from "./table.js";
 
 const POLL_INTERVAL_MILLIS = 3_000;
+
+/** Operators start their sign-in with the same request, so its errors are written for them. */
+const PROVIDER_UNAVAILABLE = "the sign-in service is unavailable; try again later, or contact your administrator";
 
 const main = document.getElementById("main");
 const userInfo = document.getElementById("who");
@@ -46,8 +48,8 @@ function showSignIn(reason) {
     : ["My devices", "add, renew and remove your devices", "#account"];
   showPage(title, "card signin",
     provider && el("p", { class: "soft" }, `Use your account at ${new URL(provider.issuer).hostname} to ${purpose}.`),
-    el("p", { role: "alert", class: "rejected" }, reason),
-    provider && button("Sign in", "sign-in", () => redirectToProvider(returnTo).catch((error) => showSignIn(error.message)), "main"));
+    el("p", { role: "alert", class: "rejected" }, sentence(reason)),
+    provider && button("Sign in", "sign-in", () => redirectToProvider(returnTo).catch(() => showSignIn(PROVIDER_UNAVAILABLE)), "main"));
 }
 
 async function showApproval(user) {
@@ -55,7 +57,7 @@ async function showApproval(user) {
   const errorMessage = el("p", { role: "alert", class: "rejected" });
   const approve = () => call("POST", "/approvals", { request: approvalRequest }).then(
     () => showDevices(`${node.name} is approved. You can return to its terminal.`),
-    (error) => { errorMessage.textContent = error.message; });
+    (error) => { errorMessage.textContent = sentence(error.message); });
   showPage("Approve a device", "card signin",
     el("p", { class: "notice mild" }, "Approve only a sign-in that you started yourself, and only if your terminal shows the same code. ",
       "If someone sent you this link, cancel: their device would get your access."),
@@ -63,7 +65,7 @@ async function showApproval(user) {
       ["Name", node.name],
       ["Operating system", node.os],
       ["Source address", mono(node.remoteAddress)],
-      ["Owner", user.name],
+      ["Owner", breakable(user)],
       ["Confirmation code", el("strong", { class: "mono confirmation" }, node.confirmationCode)],
     ]),
     errorMessage,
@@ -85,44 +87,29 @@ function deviceActions(node, refresh) {
     await confirmDialog(`Remove ${node.name}?`, "The device will lose its access. To use it again, you will have to add it again.", "Remove", [], true)
     && change("DELETE", "", "removed");
   return el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
-    button("Renew", `${node.id} renew`, () => change("POST", "/renew", "renewed")),
-    node.role === "device" && node.expires && node.status !== "expired" && button("Add to calendar", `${node.id} calendar`, () => downloadReminder(node)),
-    button("Remove", `${node.id} remove`, remove, "danger"));
+    node.renewable && button("Renew", `${node.id} renew`, () => change("POST", "/renew", "renewed")),
+    node.role === "device" && node.expires && node.renewable && node.status !== "expired" && button("Add to calendar", `${node.id} calendar`, () => downloadReminder(node)),
+    node.status !== "blocked" && button("Remove", `${node.id} remove`, remove, "danger"));
 }
 
-/** The name is the only free text in the request, so it is the cause of any validation error. */
-const isRejectedName = (error) => error.type === "name-taken" || (error.status === 400 && !error.type?.startsWith("token-"));
-
-function phoneCard() {
-  // A rejected name does not use up the token, so the next attempt reuses it.
+function addDeviceCard(onAdded) {
+  // A rejected device does not use up the token, so the next attempt reuses it.
   let token;
-  const enroll = async (device) => {
-    token ??= (await call("POST", "/device-tokens")).token;
-    const attempted = token;
+  return enrollmentCard(async (device) => {
+    const attempted = token ?? (await call("POST", "/device-tokens")).token;
     token = undefined;
     return mutate("POST", "/v1/devices/join", { token: attempted, device }).catch((error) => {
-      if (isRejectedName(error)) {
-        token = attempted;
-      }
+      token = error.status >= 400 && error.status < 500 && !error.type?.startsWith("token-") ? attempted : undefined;
       throw error;
-    });
-  };
-  const content = el("div", {}, button("Add a phone", "phone", () => {
-    content.replaceChildren(addDeviceForm([], enroll));
-    content.querySelector("input").focus();
-  }, "main"));
-  return el("section", { class: "card stack" }, el("h2", {}, "Phones and tablets"),
-    el("p", { class: "soft" }, "Install the WireGuard app, and import the configuration that you create here."), content);
+    }).finally(onAdded);
+  }, provider.joinCommand);
 }
-
-const computerCard = () => el("section", { class: "card stack" }, el("h2", {}, "Computers"),
-  el("p", { class: "soft" }, "Run this command as root on a Linux computer, and open the link that it prints. Add a Windows or macOS computer like a phone."),
-  el("div", {}, el("code", { class: "joinline mono" }, provider.joinCommand), button("Copy", "copy", () => copy(provider.joinCommand))));
 
 function showDevices(confirmation) {
   approvalRequest = null;
   history.replaceState(null, "", "#account");
   const rows = el("div", { class: "stack" });
+  const card = addDeviceCard(() => poll());
   let lastFingerprint = "";
   const draw = (account) => {
     const fingerprint = JSON.stringify(account);
@@ -130,8 +117,9 @@ function showDevices(confirmation) {
       return;
     }
     lastFingerprint = fingerprint;
+    card.update(account);
     render(rows,
-      account.user.cause && el("p", { class: "notice grave" }, `${account.user.accessEnds ? "Your devices may lose access" : "Your devices have no access"}: ${account.user.cause}`),
+      account.warning && el("p", { class: "notice grave" }, sentence(account.warning)),
       ...account.nodes.filter((node) => node.expiresSoon).map((node) => el("p", { class: "notice mild" }, `${node.name} expires soon. Select Renew to keep its access.`)),
       table(`${account.nodes.length} of at most ${count(account.maxNodes, "device")}`, ["Name", "Status", "Address", "Added", "Expires", "Actions"],
         account.nodes.map((node) => [twoLines(node.name, node.os), status(node.status), mono(node.addresses[0]),
@@ -139,7 +127,7 @@ function showDevices(confirmation) {
         "You have no devices yet.", { sortable: false }));
   };
   const poll = () => call("GET", "").then(draw, (error) => notify(error.message, true));
-  showPage("My devices", "account", confirmation && el("p", { class: "notice good", role: "status" }, confirmation), rows, phoneCard(), computerCard());
+  showPage("My devices", "account", confirmation && el("p", { class: "notice good", role: "status" }, confirmation), rows, card.element);
   timer = setInterval(() => document.hidden || poll(), POLL_INTERVAL_MILLIS);
   poll();
 }
@@ -150,7 +138,7 @@ export async function mountAccount(response) {
   try {
     const options = await get("/v1/sign-in");
     if (!options.provider?.joinCommand) {
-      throw new Error("Users cannot add their own devices to this cluster. Ask an admin for a join token.");
+      throw new Error("you cannot add your own devices to this network; ask your administrator to add them");
     }
     provider = options.provider;
     if (response === null) {
@@ -159,7 +147,7 @@ export async function mountAccount(response) {
     }
     ({ credential } = await redeem(response, "/v1/account/sign-in"));
     const { user } = await call("GET", "");
-    userInfo.replaceChildren(user.name, button("Sign out", "sign-out", () => showSignIn("")));
+    userInfo.replaceChildren(user, button("Sign out", "sign-out", () => showSignIn("")));
     await (approvalRequest ? showApproval(user) : showDevices());
   } catch (error) {
     showSignIn(error.message);

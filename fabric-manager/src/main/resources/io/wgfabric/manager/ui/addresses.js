@@ -7,12 +7,25 @@ import { sortBy, table } from "./table.js";
 export const title = "Addresses";
 export const description = "The pools from which nodes get their overlay addresses.";
 
-async function release(allocation, context) {
-  const confirmed = await confirmDialog(`Release ${allocation.address}?`, "This deletes the reservation or, if there is none, ends the address’s cooldown.", "Release", [], true);
-  if (confirmed) {
-    await runAction(() => mutate("DELETE", `/v1/ipam/addresses/${encodeURIComponent(allocation.address)}`), `${allocation.address} released`);
-    context.refresh();
+/** The name for which the gateways' addresses are reserved; see GatewaySettings. */
+const GATEWAYS = "fabric-gateways";
+
+/** Returns the label and the effect of the action that frees an address, or null if there is none. */
+function releaseAction({ state, reservedFor }) {
+  if (reservedFor && reservedFor !== GATEWAYS) {
+    return ["Remove reservation", state === "leased" ? "The node keeps the address until it is removed." : `The address will no longer be kept for ${reservedFor}.`];
   }
+  return state === "cooldown" ? ["End cooldown", "A new node can get the address at once."] : null;
+}
+
+function releaseButton(allocation, context) {
+  const [label, effect] = releaseAction(allocation) ?? [];
+  return context.canWrite && label !== undefined && button(label, allocation.address, async () => {
+    if (await confirmDialog(`${label} of ${allocation.address}?`, effect, label, [], true)) {
+      await runAction(() => mutate("DELETE", `/v1/ipam/addresses/${encodeURIComponent(allocation.address)}`), "Changes saved");
+      context.refresh();
+    }
+  });
 }
 
 function reservationForm(context) {
@@ -62,15 +75,13 @@ export function mount(container, context) {
       lastFingerprint = fingerprint;
       render(poolTable, table("Address pools", ["Pool", "Size", "Leased", "Reserved", "In cooldown", "Actions"],
         pools.map((pool) => [copyable(pool.pool), sortBy(pool.size, pool.size > 1e15 ? Number(pool.size).toExponential(1) : String(pool.size)), String(pool.leased), String(pool.reserved), String(pool.cooldown),
-          context.isAdmin && pool.leased === 0 ? button("Remove", pool.pool, () => removePool(pool, context), "danger") : ""]),
+          context.isAdmin && pools.length > 1 && pool.leased + pool.reserved === 0 ? button("Remove", pool.pool, () => removePool(pool, context), "danger") : ""]),
         "No address pools."));
       render(addressTable, table(`${allocations.length} addresses leased, reserved or in cooldown`,
         ["Address", "State", "Node", "Reserved for", "Available", "Actions"],
-        allocations.map((allocation) => [() => copyable(allocation.address), () => status(allocation.state), () => allocation.node && nodeLink(allocation.name ?? allocation.node, allocation.node), allocation.reservedFor ?? "",
+        allocations.map((allocation) => [() => copyable(allocation.address), () => status(allocation.state), () => allocation.node && nodeLink(allocation.name ?? allocation.node, allocation.node), allocation.reservedFor === GATEWAYS ? "The gateways" : allocation.reservedFor ?? allocation.token ?? "",
           allocation.usableFrom ? relativeTime(allocation.usableFrom) : "",
-          context.canWrite && (allocation.reservedFor || allocation.state === "cooldown")
-            ? button("Release", allocation.address, () => release(allocation, context))
-            : ""]),
+          () => releaseButton(allocation, context)]),
         "No addresses in use."));
     },
   };

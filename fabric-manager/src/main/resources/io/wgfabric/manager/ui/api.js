@@ -3,7 +3,7 @@
 /** A failed request, built from an RFC 9457 problem document. */
 export class ApiError extends Error {
   constructor(status, problem) {
-    super(problem.detail || `the manager returned HTTP ${status}`);
+    super(problem.detail || `the server returned HTTP ${status}`);
     this.status = status;
     this.type = problem.type?.split(":").pop();
   }
@@ -23,7 +23,7 @@ async function send(method, path, headers, body) {
   try {
     response = await fetch(path, request);
   } catch {
-    throw new ApiError(0, { detail: "this manager is not responding; try the web UI of another manager" });
+    throw new ApiError(0, { detail: "the server is not responding; check your connection, and try again" });
   }
   if (response.ok) {
     return response;
@@ -35,7 +35,7 @@ async function send(method, path, headers, body) {
     // The body is not a problem document, so report only the status code.
   }
   if (!problem.detail && [502, 504].includes(response.status)) {
-    problem.detail = "the reverse proxy cannot reach this manager; check the manager and the proxy's log";
+    problem.detail = "the server cannot be reached through its proxy; try again later";
   }
   throw new ApiError(response.status, problem);
 }

@@ -2,7 +2,8 @@
 import { isAccountFragment, mountAccount } from "./account.js";
 import { get, receivedBytes, redeem, signOut } from "./api.js";
 import { notify } from "./dialog.js";
-import { button, el, formatAge, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
+import { breakable, button, el, formatAge, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
+import { mountJoinPage } from "./enroll.js";
 import { takeReturnFragment } from "./provider.js";
 import { renderSignIn } from "./signin.js";
 import { resetPagination } from "./table.js";
@@ -67,6 +68,7 @@ let unchangedPolls = 0;
 let reloadedAt = 0;
 let reloadDelayMillis = 0;
 let disconnectedAt = null;
+let latestCluster = null;
 
 /** Edits that the user has not applied yet, and the user who made them. They last until the page unloads. */
 let drafts = {};
@@ -133,7 +135,7 @@ function route() {
   const setTitle = (title, ...description) => {
     if (heading.isConnected) {
       document.title = `${title} – WireGuard Fabric`;
-      render(heading, view !== VIEWS[name] && link(`← All ${name}`, name), el("h1", {}, title), el("p", { class: "soft" }, ...description));
+      render(heading, view !== VIEWS[name] && link(`← All ${name}`, name), el("h1", {}, breakable(title)), el("p", { class: "soft" }, ...description));
     }
   };
   main.replaceChildren(el("div", { class: "bar title" }, heading, toolbar), el("p", { class: "loading" }, "Loading…"), container);
@@ -143,6 +145,7 @@ function route() {
     canWrite: session.role !== "viewer",
     isAdmin: session.role === "admin",
     credentialId: session.operator,
+    cluster: () => latestCluster,
     item,
     params: new URLSearchParams(query),
     setParams: (params) => history.replaceState(null, "", fragment(path, params)),
@@ -174,8 +177,10 @@ async function refresh(force) {
   busy = true;
   const view = activeView;
   try {
-    const cluster = await get("/v1/status");
-    const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.degradedNodes, cluster.stale, cluster.leader, cluster.managers]);
+    const [status, clusterIssues] = await Promise.all([get("/v1/status"), issues.load(provider)]);
+    const cluster = { ...status, issues: clusterIssues };
+    latestCluster = cluster;
+    const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.degradedNodes, cluster.stale, cluster.leader, cluster.managers, cluster.issues]);
     unchangedPolls = fingerprint === lastFingerprint ? unchangedPolls + 1 : 0;
     if (force || (unchangedPolls % MAX_UNCHANGED_POLLS === 0 && performance.now() >= reloadedAt + reloadDelayMillis)) {
       await reloadView(view, cluster);
@@ -235,7 +240,7 @@ async function init() {
     return;
   }
   if (params.has("join")) {
-    devices.mountJoinPage(main, params.get("join"));
+    await mountJoinPage(main, params.get("join"));
     return;
   }
   try {

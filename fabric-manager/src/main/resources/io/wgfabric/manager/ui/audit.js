@@ -1,7 +1,7 @@
 // Audit log view. The manager searches all retained entries; the filters are kept in the URL, so they can be shared.
 import { get } from "./api.js";
 import { notify } from "./dialog.js";
-import { button, count, el, field, input, nodeLink, render, select, twoLines } from "./dom.js";
+import { button, count, el, field, input, nodeLink, render, select } from "./dom.js";
 import { table } from "./table.js";
 
 export const title = "Audit log";
@@ -15,19 +15,27 @@ const TIME_FILTERS = ["since", "until"];
 
 export const search = (filters) => get(`/v1/audit/search?${new URLSearchParams(filters)}`);
 
-const named = (id, name) => (name && id.startsWith("n-") ? nodeLink(name, id) : el("span", { title: id }, name ?? id));
+const named = (id, name) => (name && id.startsWith("n-") ? nodeLink(name, id) : el("span", { class: "identifier", title: name ?? id }, name ?? id));
 
-// Users may be able to choose their names, so the provider's subject is shown too.
-const actorName = ({ actor: { user }, actorName: name }) => (user ? `${user.role ?? "user"}:${user.name} (${user.subject})` : name);
+export const subjectLabel = (entry) => named(entry.subject, entry.subjectName);
+
+export const actorLabel = ({ actor: { id, user }, actorName }) => (user ? `${user.role ?? "user"}:${user.name}` : actorName ?? id);
+
+/** Shows one line, and expands to the rest. Users may be able to choose their names, so that includes the provider's subject. */
+function detailCell({ actor: { id, kind, user, remoteAddress }, outcome, detail, number, revision }) {
+  return el("details", {},
+    el("summary", { "data-key": `entry ${revision}` }, outcome !== "accepted" && el("span", { class: "status rejected" }, outcome), " ", detail || (outcome === "accepted" && outcome)),
+    el("small", {}, `By ${kind} ${user ? `${user.name} (${user.subject})` : id}`, remoteAddress && ` from ${remoteAddress}`, `. Entry ${number}, revision ${revision}.`));
+}
 
 export function auditTable(caption, entries, emptyText) {
-  return el("div", { class: "audit" }, table(caption, ["Action", "Time (UTC)", "Actor", "Subject", "Detail"],
+  return el("div", { class: "audit" }, table(caption, ["Action", "Time (UTC)", "Subject", "Actor", "Detail"],
     entries.map((entry) => [
-      twoLines(entry.action, entry.outcome !== "accepted" && el("span", { class: "status rejected" }, entry.outcome)),
-      el("span", { title: `Entry ${entry.number}, revision ${entry.revision}` }, entry.time.slice(0, 19).replace("T", " ")),
-      twoLines(named(entry.actor.id, actorName(entry)), entry.actor.kind + (entry.actor.remoteAddress ? ` from ${entry.actor.remoteAddress}` : "")),
-      named(entry.subject, entry.subjectName),
-      entry.detail]),
+      entry.action,
+      entry.time.slice(0, 19).replace("T", " "),
+      subjectLabel(entry),
+      named(entry.actor.id, actorLabel(entry)),
+      detailCell(entry)]),
     emptyText, { sortable: false }));
 }
 
@@ -38,7 +46,7 @@ function filterForm(params) {
   return el("form", { role: "search", class: "card filters" },
     field("Search", text("text", "Any text")),
     field("Actor", text("actor", "Name or ID")),
-    field("Subject", text("subject", "Name or ID")),
+    field("Subject", text("subject", "Name or selector")),
     field("Action", choice("action", ...params.getAll("action").map((action) => [action, action]))),
     field("Outcome", choice("rejected", ["false", "Accepted"], ["true", "Rejected"])),
     field("Log", choice("nodes", ["false", "Main log"], ["true", "Node log"])),

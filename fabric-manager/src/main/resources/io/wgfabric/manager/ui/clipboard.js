@@ -1,6 +1,6 @@
 // Copy buttons.
 import { notify } from "./dialog.js";
-import { el, iconButton, mono } from "./dom.js";
+import { breakable, el, iconButton, mono } from "./dom.js";
 
 export async function copy(text) {
   try {
@@ -12,6 +12,6 @@ export async function copy(text) {
 }
 
 /** Displays an address, key or ID with a button that copies it. */
-export const copyable = (text) => el("span", { class: "copyable" }, mono(text), iconButton("copy", `Copy ${text}`, `copy ${text}`, () => copy(text)));
+export const copyable = (text) => el("span", { class: "copyable" }, mono(breakable(text)), iconButton("copy", `Copy ${text}`, `copy ${text}`, () => copy(text)));
 
 export const copyableList = (texts) => el("span", {}, ...texts.map(copyable));

@@ -26,13 +26,15 @@ function populate(element, attributes, children) {
   return element;
 }
 
-/** Replaces a container's content and restores the focus, to a nearby element if the focused one is gone. */
+/** Replaces a container's content. It keeps details expanded, and restores the focus, to a nearby element if the focused one is gone. */
 export function render(container, ...children) {
   const focused = document.activeElement;
   const key = container.contains(focused) ? focused.dataset.key : undefined;
   const withKey = () => (key === undefined ? [] : [...container.querySelectorAll(`[data-key="${CSS.escape(key)}"]`)]);
   const position = withKey().indexOf(focused);
+  const expanded = [...container.querySelectorAll("[open] > summary[data-key]")].map((summary) => summary.dataset.key);
   container.replaceChildren(...children.filter(isPresent));
+  container.querySelectorAll("summary[data-key]").forEach((summary) => { summary.parentElement.open = expanded.includes(summary.dataset.key); });
   if (key !== undefined) {
     (withKey()[position] ?? container.querySelector("[tabindex]"))?.focus({ preventScroll: true });
   }
@@ -51,6 +53,12 @@ export function summaryCards(entries) {
 
 export const status = (state) => el("span", { class: `status ${state}` }, state.replaceAll("-", " "));
 
+/** Lets a line end before the domain of an email address or of a DNS name, so that it does not end inside a word. */
+export function breakable(text) {
+  const [first, ...rest] = text.split(text.includes("@") ? /(?=@)/ : /(?=\.[a-z])/);
+  return rest.length === 0 ? text : el("span", {}, first, ...rest.flatMap((part) => [el("wbr"), part]));
+}
+
 export const mono = (text) => el("span", { class: "mono" }, text);
 
 export function button(label, key, onClick, kind = "") {
@@ -66,7 +74,7 @@ export function iconButton(name, label, key, onClick, kind = "") {
 /** Returns the URL fragment of a view with its parameters. */
 export const fragment = (path, params) => `#${path}?${new URLSearchParams(params)}`.replace(/\?$/, "");
 
-export const link = (text, path, params) => el("a", { href: fragment(path, params), "data-key": path }, text);
+export const link = (text, path, params) => el("a", { href: fragment(path, params), "data-key": path }, breakable(text));
 
 export const nodeLink = (name, id = name) => link(name, `nodes/${id}`);
 

@@ -1,6 +1,6 @@
 // Flow log view, and the flow tables of other pages. The filters are kept in the URL, so they can be shared.
 import { get } from "./api.js";
-import { button, count, el, field, form, input, link, mono, nodeLink, relativeTime, render, select, status, twoLines } from "./dom.js";
+import { breakable, button, count, el, field, form, input, link, mono, nodeLink, relativeTime, render, select, status, twoLines } from "./dom.js";
 import { sortBy, table } from "./table.js";
 
 export const title = "Flows";
@@ -17,19 +17,21 @@ const notice = (tone, ...content) => el("p", { class: `notice ${tone}` }, ...con
 
 const utc = (timestamp) => timestamp.slice(0, 19).replace("T", " ");
 
+const unbroken = (...content) => el("span", { class: "unbroken" }, ...content);
+
 function party({ address, node, name, owner, tags, unverified }) {
   const details = [address, owner && `user:${owner}`, ...tags.map((tag) => `tag:${tag}`), unverified && "unverified"];
-  return node ? twoLines(nodeLink(name ?? node, node), details.filter(Boolean).join(" · ")) : mono(address);
+  return node ? twoLines(nodeLink(name ?? node, node), breakable(details.filter(Boolean).join(" · "))) : mono(address);
 }
 
 const CELLS = {
   From: (flow) => party(flow.source),
   To: (flow) => party(flow.destination),
   Port: (flow) => mono(flow.port),
-  Verdict: (flow) => twoLines(status(flow.allowed ? "allowed" : "denied"), flow.rule && `Rule ${flow.rule}`),
+  Verdict: (flow) => twoLines(status(flow.allowed ? "allowed" : "denied"), flow.rule && unbroken(`Rule ${flow.rule}`)),
   Connections: (flow) => sortBy(flow.connections, flow.connections === 0 ? "ongoing" : String(flow.connections)),
-  "Last seen (UTC)": (flow) => twoLines(utc(flow.lastSeen), `First: ${utc(flow.firstSeen)}`),
-  "Reported by": (flow) => flow.reporters.map(({ name }) => name).join(", "),
+  "Last seen (UTC)": (flow) => unbroken(utc(flow.lastSeen), flow.firstSeen !== flow.lastSeen && el("small", {}, `First: ${utc(flow.firstSeen)}`)),
+  "Reported by": (flow) => el("span", {}, ...flow.reporters.flatMap(({ name }, index) => [index > 0 && ", ", unbroken(name)])),
 };
 
 function flowTable(caption, { records, truncated }, emptyText, columns = Object.keys(CELLS)) {
@@ -90,8 +92,8 @@ export function mount(container, context) {
   const text = (name, placeholder) => input(name, { type: "search", placeholder, value: context.params.get(name) });
   const time = (name) => input(name, { type: "datetime-local", max: "9999-12-31T23:59", value: context.params.get(name) });
   const filterForm = form("Search", [
-    field("From", text("from", "Node, tag:web or user:alice")),
-    field("To", text("to", "Node, tag:db or address")),
+    field("From", text("from", "Name or user:alice")),
+    field("To", text("to", "Name or tag:db")),
     field("Port", text("port", "tcp/5432")),
     field("Verdict", select("allowed", [["", "All"], ["true", "Allowed"], ["false", "Denied"]], context.params.get("allowed"))),
     field("Reported by", text("reporter", "Node")),

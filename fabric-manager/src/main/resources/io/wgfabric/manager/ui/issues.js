@@ -1,11 +1,51 @@
-// Detects cluster health issues, most severe first. An offline phone or laptop is not an issue, because they sleep.
-import { byName } from "./api.js";
+// Lists what needs attention, most severe first: the issues that the manager reports, and those of each node.
+// An offline phone or laptop is not an issue, because they sleep.
+import { byName, get } from "./api.js";
 import { el, link, nodeLink, relativeTime } from "./dom.js";
 import { actionButtons } from "./nodes.js";
 
 const MAX_LISTED_ISSUES = 10;
 
 const ACTIVE_RAFT_ROLES = ["leader", "follower", "learner"];
+
+/** Each check sends requests to the identity provider. */
+const PROVIDER_CHECK_INTERVAL_MILLIS = 300_000;
+
+let providerCheckedAt = -Infinity;
+let providerIssues = [];
+
+/** Starts a check of the identity provider if one is due. It is not awaited, because a failing provider is slow. */
+function checkProvider() {
+  if (performance.now() - providerCheckedAt >= PROVIDER_CHECK_INTERVAL_MILLIS) {
+    providerCheckedAt = performance.now();
+    get("/v1/identity-provider/health").then(({ error, warnings }) => {
+      providerIssues = error ? [{ check: "sso", critical: true, message: "users cannot sign in", remedy: error }]
+        : warnings.map((message) => ({ check: "sso", critical: false, message, remedy: "" }));
+    }, (error) => {
+      providerIssues = [{ check: "sso", critical: false, message: "the identity provider could not be tested", remedy: error.message }];
+    });
+  }
+}
+
+/** Returns the issues of the whole cluster. They come from the checks that “fabric doctor” runs. */
+export async function load(provider) {
+  const { issues } = await get("/v1/issues");
+  if (provider) {
+    checkProvider();
+  }
+  return [...issues, ...providerIssues];
+}
+
+/** For the name of a check: its heading, and the view in which to investigate it. */
+const TOPICS = {
+  policy: ["Access policy", "access"], users: ["Users", "users"], sso: ["Single sign-on", "operators"], flows: ["Flow logs", "flows"],
+  gateway: ["Gateways", "devices"], hub: ["Hubs", "routes"], dns: ["DNS", "dns"],
+};
+
+function clusterIssue({ check, critical, message, remedy }) {
+  const topic = Object.hasOwn(TOPICS, check) ? link(...TOPICS[check]) : el("strong", {}, check[0].toUpperCase() + check.slice(1));
+  return { critical, text: [topic, `: ${message}`, remedy && el("small", {}, remedy)] };
+}
 
 const isAsleep = (node) => node.status !== "online" && node.owner?.expires && !node.hub && !node.routes?.length;
 
@@ -23,7 +63,7 @@ function nodeIssues(node, cluster) {
   if (node.filterError) return issue(true, [`has no packet filter: ${node.filterError}`], "Quarantine");
   if (node.cause?.startsWith("cannot pass traffic")) return issue(true, [node.cause]);
   if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");
-  if (node.status === "suspect") return issue(false, ["is missing heartbeats"]);
+  if (node.status === "suspect") return issue(false, [node.lastSeen ? "is missing heartbeats" : "has not sent a heartbeat yet"]);
   if (node.reconcileError) return issue(true, [`cannot apply its configuration: ${node.reconcileError}`]);
   if (node.drift) return issue(true, [`has configuration drift: ${node.drift}`], "Quarantine");
   return [];
@@ -32,8 +72,8 @@ function nodeIssues(node, cluster) {
 const hasLostQuorum = (cluster) => cluster.stale || !cluster.leader;
 
 function findIssues(cluster, nodes) {
-  const priority = (issue) => 2 * issue.critical + (issue.node.role === "mgmt");
-  const issues = [...nodes].sort(byName).flatMap((node) => nodeIssues(node, cluster)).sort((a, b) => priority(b) - priority(a));
+  const priority = (issue) => 2 * issue.critical + (issue.node === undefined || issue.node.role === "mgmt");
+  const issues = [...cluster.issues.map(clusterIssue), ...[...nodes].sort(byName).flatMap((node) => nodeIssues(node, cluster))].sort((a, b) => priority(b) - priority(a));
   return hasLostQuorum(cluster)
     ? [{ critical: true, text: ["The managers have lost quorum. Existing tunnels keep working, but no changes can be made. Start the managers listed below."] }, ...issues]
     : issues;
@@ -47,22 +87,24 @@ const severityClass = (critical) => (critical ? "grave" : "mild");
 export function renderBadge(container, cluster) {
   const { nodes, degradedNodes = 0 } = cluster;
   const unreachable = cluster.managers.filter((manager) => manager.role === "unreachable");
-  const total = nodes.total - nodes.online + degradedNodes
+  const total = nodes.total - nodes.online + degradedNodes + cluster.issues.length
     + unreachable.filter((manager) => manager.status === "online").length + Number(hasLostQuorum(cluster));
-  const critical = hasLostQuorum(cluster) || nodes.offline + degradedNodes + unreachable.length > 0;
+  const critical = hasLostQuorum(cluster) || nodes.offline + degradedNodes + unreachable.length > 0 || cluster.issues.some((issue) => issue.critical);
   container.replaceChildren(total === 0 ? "" : el("a", { class: `badge ${severityClass(critical)}`, href: "#overview" }, summary(total)));
 }
 
 export function panel(cluster, nodes, context) {
   const issues = findIssues(cluster, nodes);
   if (issues.length === 0) {
-    return el("p", { class: "notice good" }, "All nodes are healthy");
+    return el("p", { class: "notice good" }, "Nothing needs attention");
   }
+  // The node list shows the remaining nodes, but no other page shows the issues of the cluster.
+  const listed = issues.filter((issue, index) => index < MAX_LISTED_ISSUES || !issue.node);
   return el("section", { class: `issues ${severityClass(issues.some((issue) => issue.critical))}` },
     el("h2", {}, summary(issues.length)),
-    el("ul", {}, ...issues.slice(0, MAX_LISTED_ISSUES).map((issue) =>
+    el("ul", {}, ...listed.map((issue) =>
       el("li", { class: severityClass(issue.critical) },
         el("p", {}, issue.node && nodeLink(issue.node.name, issue.node.id), " ", ...issue.text),
-        issue.node && actionButtons(issue.node, context, { labels: issue.actions })))),
-    issues.length > MAX_LISTED_ISSUES && el("p", {}, link(`and ${issues.length - MAX_LISTED_ISSUES} more`, "nodes")));
+        issue.node && !hasLostQuorum(cluster) && actionButtons(issue.node, context, { labels: issue.actions })))),
+    issues.length > listed.length && el("p", {}, link(`and ${issues.length - listed.length} more`, "nodes")));
 }

@@ -1,7 +1,7 @@
 // Mesh view: the connectivity of each node pair, as reported in heartbeats. It fetches all pairs of a small mesh, and
 // only the selected node's pairs of a large one.
 import { byName, get, list } from "./api.js";
-import { count, el, field, formatAge, link, nodeLink, render, status } from "./dom.js";
+import { count, el, field, formatAge, nodeLink, render, status } from "./dom.js";
 import { matrix } from "./matrix.js";
 import { allPairs, countByState, handshakeLabel, isHubOrManager, nodePairs, otherEnd, pairClass, parseReport, pathLabel, STATES } from "./pairs.js";
 import { NARROW_WIDTH, ring } from "./ring.js";
@@ -25,8 +25,7 @@ const LEGEND = [
   ["idle", "idle (connects on demand)"], ["direct", "direct"], ["relayed", "relayed (encrypted end to end)"],
   ["via-hub", "through a hub"], ["unreachable", "unreachable"]];
 
-const legend = (omitIdle) => el("ul", { class: "legend", "aria-label": "Legend" },
-  ...LEGEND.filter(([kind]) => !omitIdle || kind !== "idle").map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
+const legend = () => el("ul", { class: "legend", "aria-label": "Legend" }, ...LEGEND.map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
 
 async function fetchAllReports() {
   const items = await list("/v1/mesh/tunnels");
@@ -52,11 +51,7 @@ function pairTable(pairs, nameOf, includesIdle) {
     includesIdle ? "No node pairs. A pair needs two active nodes that the access policy connects." : "This manager has no reports of active pairs.");
 }
 
-/** An offline node is unreachable from all others, whether or not they have traffic for it. */
-const isInUse = ({ state, a, b }) => state === "direct" || (state !== "idle" && a.status !== "offline" && b.status !== "offline");
-
-/** Mounts the view. graphOnly omits the tables, the node selector and the pairs that are not in use. */
-export function mount(container, { graphOnly }) {
+export function mount(container) {
   const topology = el("p", { class: "soft" });
   const select = el("select", { id: "chosen" });
   const graph = el("div", { class: "card picture" });
@@ -64,7 +59,7 @@ export function mount(container, { graphOnly }) {
   let data = null;
   let selectedId = "";
   let optionsFingerprint = "";
-  container.append(...(graphOnly ? [graph] : [el("div", { class: "bar" }, field("Show pairs for", select), topology), graph, tables]));
+  container.append(el("div", { class: "bar" }, field("Show pairs for", select), topology), graph, tables);
   select.addEventListener("change", () => selectNode(data.nodes.find((node) => node.id === select.value) ?? null));
   new ResizeObserver(() => draw()).observe(graph);
 
@@ -111,18 +106,14 @@ export function mount(container, { graphOnly }) {
     const hasAllPairs = nodes.length <= MAX_MATRIX_NODES;
     const pairs = hasAllPairs ? allPairs(settings, nodes, reports, hidden) : selected === null ? [] : nodePairs(settings, selected, nodes, reports);
     topology.replaceChildren(`Topology: ${settings.topology}. Pre-shared keys: ${settings.presharedKeys ? "on" : "off"}. Hubs: ${[...settings.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
-    const props = { nodes, pairs: graphOnly ? pairs.filter(isInUse) : pairs, selected, selectNode, nameOf, width };
-    const heading = graphOnly && el("div", { class: "bar" }, el("h2", {}, `Tunnels in use: ${props.pairs.length}`), link("View all pairs", "mesh"));
+    const props = { nodes, pairs, selected, selectNode, nameOf, width };
     if (nodes.length <= (width < NARROW_WIDTH ? MAX_RING_NODES_NARROW : MAX_RING_NODES)) {
-      render(graph, heading, ring(props), legend(graphOnly),
+      render(graph, ring(props), legend(),
         el("p", { class: "legend" }, "Filled dots are managers; circled dots are hubs. Select a node to see its pairs. Use the arrow keys to navigate."));
     } else if (hasAllPairs) {
-      render(graph, heading, legend(graphOnly), matrix(props));
+      render(graph, legend(), matrix(props));
     } else {
-      render(graph, el("p", {}, `Too many nodes to display (${nodes.length}). `, link("Select a node", "mesh"), " to see its pairs."));
-    }
-    if (graphOnly) {
-      return;
+      render(graph, el("p", {}, `Too many nodes to display (${nodes.length}). Select a node to see its pairs.`));
     }
     fillSelect(nodes);
     const summary = nodes.map((node) => {
@@ -143,10 +134,10 @@ export function mount(container, { graphOnly }) {
         summary, "No nodes yet."));
   }
 
-  async function reload(prefetchedNodes) {
-    await load(prefetchedNodes);
-    draw(true);
-  }
-
-  return { update: () => reload(), draw: reload };
+  return {
+    async update() {
+      await load();
+      draw(true);
+    },
+  };
 }

@@ -6,7 +6,7 @@ import { confirmDialog, runAction } from "./dialog.js";
 import { button, count, el, field, formatAge, input, link, nodeLink, properties, relativeTime, render, select, status, tagList } from "./dom.js";
 import { recentFlows } from "./flows.js";
 import { creator } from "./inventory.js";
-import { actionButtons, describeRole, ownerLink, transfer } from "./nodes.js";
+import { actionButtons, describeRole, ownerLink, replicaOf, transfer } from "./nodes.js";
 import { isActive, pairClass, pathLabel } from "./pairs.js";
 import { routeTable } from "./routes.js";
 import { sortBy, table } from "./table.js";
@@ -17,7 +17,15 @@ const MAX_HISTORY_ENTRIES = 10;
 
 const hostPort = (address, port) => (address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`);
 
-const details = (node) => properties("Details", [
+/** Lists the services that resolve to a node, and those for which it has the tag. */
+function serviceList(node, services) {
+  const active = replicaOf(node, services);
+  const eligible = services.filter(({ name, tag }) => active.includes(name) || node.tags.includes(tag));
+  return eligible.length > 0 && el("span", {}, ...eligible.flatMap(({ name }, index) =>
+    [index > 0 && ", ", link(name, "nodes", { service: name }), !active.includes(name) && " (not a healthy replica)"]));
+}
+
+const details = (node, services) => properties("Details", [
   ["ID", copyable(node.id)],
   ["Role", describeRole(node)],
   ["Tenant", node.tenant && link(node.tenant, "nodes", { tenant: node.tenant })],
@@ -25,6 +33,7 @@ const details = (node) => properties("Details", [
   ["Groups", node.owner?.groups.length > 0 && tagList(node.owner.groups)],
   ["Sign-in expires", node.owner?.expires && relativeTime(node.owner.expires)],
   ["Tags", node.tags.length > 0 ? tagList(node.tags) : "None"],
+  ["Services", serviceList(node, services)],
   ["Joined", relativeTime(node.joined)],
   ["Join token", node.token && link(node.token, "audit", { text: node.token })],
   ["Expires", node.device?.expires && relativeTime(node.device.expires)],
@@ -124,19 +133,20 @@ export function mount(container, context) {
       flows ??= recentFlows(node);
       const exists = node.status !== "removed";
       const hasAgent = exists && !node.device;
-      const [history, dns, pairs, access] = await Promise.all([
+      const [history, dns, pairs, access, services] = await Promise.all([
         search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), isActive(node) ? get("/v1/dns?custom-only=true") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : [],
-        exists ? get(`/v1/nodes/${node.id}/access`) : null]);
+        exists ? get(`/v1/nodes/${node.id}/access`) : null, exists ? list("/v1/services") : []]);
       context.setTitle(node.name, status(node.status), " ", node.cause, " · changed ", relativeTime(node.statusSince),
         ...(node.statusUntil ? [" · ends ", relativeTime(node.statusUntil)] : []));
       render(context.toolbar, exists && actionButtons(node, context));
       render(container,
         ...warnings(node),
-        el("div", { class: "columns" }, details(node), el("div", { class: "stack" }, addresses(node, dns), endpoints(node))),
+        el("div", { class: "columns" }, details(node, services), el("div", { class: "stack" }, addresses(node, dns), endpoints(node))),
         flows,
         ...(exists ? [el("h2", {}, "Access"), ...accessTables(node, access), ...temporaryTags(node, context)] : []),
         keys(node),
-        ...(hasAgent ? [el("h2", {}, "Routes"), routeTable([node], cluster, context), el("h2", {}, "Peers"), peerTable(pairs)] : []),
+        ...(exists && node.advertisedRoutes ? [el("h2", {}, "Routes"), routeTable([node], cluster, context)] : []),
+        ...(hasAgent ? [el("h2", {}, "Peers"), peerTable(pairs)] : []),
         el("div", { class: "bar" }, el("h2", {}, "History"), link("View in audit log", "audit", { subject: node.id })),
         auditTable(`Latest ${history.items.length} of ${count(history.total, "entry", "entries")}`, history.items, "The audit log has no entries for this node."));
     },

@@ -2,7 +2,7 @@ import { byName, get, list, mutate } from "./api.js";
 import { copyableList } from "./clipboard.js";
 import { confirmDialog, runAction, showDialog } from "./dialog.js";
 import { button, checkbox, count, el, field, formatBytes, iconButton, input, nodeLink, relativeTime, render, roleLabel, select, splitList, status, tagList, twoLines, userLink } from "./dom.js";
-import { isHub } from "./pairs.js";
+import { isActive, isHub } from "./pairs.js";
 import { nodeSelection } from "./selection.js";
 import { resetPagination, sortBy, table } from "./table.js";
 import { addNode } from "./tokens.js";
@@ -18,6 +18,7 @@ const FILTERS = {
   status: ["Status", (node) => node.status],
   owner: ["Owner", (node) => node.owner?.name ?? "(none)"],
   tenant: ["Tenant", (node) => node.tenant ?? "(none)"],
+  service: ["Service", (node) => node.replicaOf],
   tag: ["Tag", (node) => node.tags],
   os: ["Operating system", (node) => node.os ?? "(unknown)"],
 };
@@ -85,7 +86,7 @@ async function edit([node]) {
   const values = await confirmDialog(`Edit ${node.name}`, "The name is used in DNS. The access policy selects nodes by name and tags.", "Save", [
     field("Name", input("node-name", { value: label, required: true, maxlength: "63" })),
     field("Tags (comma-separated)", input("node-tags", { value: node.tags.join(", ") })),
-    ...(node.device ? [field("Days until expiry (0: never; default: unchanged)", input("node-days", { type: "number", min: "0" }))] : []),
+    ...(node.device && !node.owner?.expires ? [field("Days until expiry (0: never; default: unchanged)", input("node-days", { type: "number", min: "0" }))] : []),
     ...(node.selfNamed ? [checkbox("node-approve", "Approve what this node calls itself, for use in policies, reservations and DNS records")] : [])]);
   return values && runAction(async () => {
     const [name, tags] = [values["node-name"].trim(), splitList(values["node-tags"])];
@@ -107,16 +108,26 @@ const ACTIONS = {
   Remove: remove,
 };
 
-function availableActions(node) {
-  if (node.status === "pending") return ["Approve", "Quarantine", "Remove"];
-  if (node.status === "quarantined") return ["Release", "Remove"];
-  return ["Edit", ...(node.device || node.status === "expired" ? [] : ["Rotate"]), "Quarantine", "Remove"];
+/** Returns the actions that the manager would accept for a node from this operator. */
+function availableActions(node, context) {
+  const isManager = node.role === "mgmt";
+  const isLastManager = isManager && isActive(node) && !context.cluster().managers.some((other) => other.id !== node.id && isActive(other));
+  const canAdmit = context.isAdmin || !isManager;
+  return Object.entries({
+    Approve: node.status === "pending" && canAdmit,
+    Release: node.status === "quarantined" && canAdmit,
+    Edit: !["pending", "quarantined"].includes(node.status),
+    Rotate: isActive(node) && !node.device && !node.endpoints?.fixed && !node.rotation,
+    Quarantine: !["pending", "quarantined"].includes(node.status) && !isLastManager,
+    Remove: !isLastManager,
+  }).filter(([, available]) => available).map(([label]) => label);
 }
 
-const bulkActions = (node) => availableActions(node).map((label) => (label === "Edit" ? "Tag" : label));
+const bulkActions = (node, context) => availableActions(node, context).map((label) => (label === "Edit" ? "Tag" : label));
 
-/** Creates the buttons for a node's actions. Compact buttons, for table rows, display only an icon. */
-export function actionButtons(node, context, { labels = availableActions(node), compact = false } = {}) {
+/** Creates the buttons for a node's available actions, or for some of them. Compact buttons, for table rows, display only an icon. */
+export function actionButtons(node, context, { labels: wanted, compact = false } = {}) {
+  const labels = availableActions(node, context).filter((label) => wanted?.includes(label) ?? true);
   const create = (label, ...rest) => (compact ? iconButton(label.toLowerCase(), label, ...rest) : button(label, ...rest));
   return context.canWrite && labels.length > 0 && el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
     ...labels.map((label) => create(label, `${node.id} ${label}`, async () => {
@@ -132,11 +143,16 @@ export const transfer = ({ receivedBytes, sentBytes }) =>
 
 export const ownerLink = ({ owner }) => owner && userLink(owner.name, owner.id);
 
+/** Returns the names of the services that resolve to a node. */
+export const replicaOf = (node, services) => services.filter(({ replicas }) => replicas.includes(node.name)).map(({ name }) => name);
+
+const memberships = (node) => [node.tenant && `tenant:${node.tenant}`, ...node.replicaOf.map((name) => `service:${name}`)].filter(Boolean);
+
 function row(node, selection, context) {
   const traffic = node.device ?? node.traffic;
   return [
-    () => el("span", { class: "selectable" }, selection?.checkbox(node), el("span", {}, nodeLink(node.name, node.id), tagList(node.tags))),
-    () => twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
+    () => el("span", { class: "selectable" }, selection?.checkbox(node), el("span", {}, nodeLink(node.name, node.id), tagList([...node.tags, ...memberships(node)]))),
+    () => twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" || (node.device && isActive(node)) ? null : node.cause),
     () => ownerLink(node) ?? "–",
     () => twoLines(describeRole(node), [node.os, node.version && `agent\u00a0${node.version}`].filter(Boolean).join(", ")),
     () => copyableList(node.addresses),
@@ -164,17 +180,17 @@ function choiceFilter(name, [label, valuesOf], initial) {
 }
 
 export function mount(container, context) {
-  const filter = input("filter", { name: "find", type: "search", placeholder: "Name or address", value: context.params.get("find") });
+  const filter = input("filter", { name: "find", type: "search", placeholder: "Name or IP", value: context.params.get("find") });
   const choices = Object.entries(FILTERS).map(([name, definition]) => choiceFilter(name, definition, context.params.get(name) ?? ""));
   const filters = el("form", { role: "search", class: "card filters node-filters" }, field("Search", filter), ...choices.map((choice) => choice.element));
   const rows = el("div", { class: "node-list" });
-  const selection = context.canWrite ? nodeSelection(rows, bulkActions, (label, targets) => ACTIONS[label](targets).finally(context.refresh)) : null;
+  const selection = context.canWrite ? nodeSelection(rows, (node) => bulkActions(node, context), (label, targets) => ACTIONS[label](targets).finally(context.refresh)) : null;
   let nodes = [];
   let lastFingerprint = "";
   const draw = () => {
     const query = filter.value.trim().toLowerCase();
     const matches = nodes.filter((node) => choices.every((choice) => choice.matches(node))
-      && [node.name, node.status, roleLabel(node), query.startsWith("n-") ? node.id : null, node.os, node.owner?.name, node.owner?.groups, node.addresses, node.tags].flat().some((text) => text?.toLowerCase().includes(query)));
+      && [node.name, node.status, roleLabel(node), query.startsWith("n-") ? node.id : null, node.os, node.owner?.name, node.owner?.groups, node.addresses, node.tags, memberships(node)].flat().some((text) => text?.toLowerCase().includes(query)));
     selection?.update(matches);
     render(rows, table(`${matches.length} of ${count(nodes.length, "node")}`,
       ["Name", "Status", "Owner", "Role and OS", "Addresses", "Last seen", "Transfer", "Actions"],
@@ -193,7 +209,8 @@ export function mount(container, context) {
   render(container, filters, selection?.element, rows);
   return {
     async update() {
-      nodes = (await list("/v1/nodes")).sort(byName);
+      const [members, services] = await Promise.all([list("/v1/nodes"), list("/v1/services")]);
+      nodes = members.map((node) => ({ ...node, replicaOf: replicaOf(node, services) })).sort(byName);
       const fingerprint = JSON.stringify(nodes);
       if (fingerprint !== lastFingerprint) {
         lastFingerprint = fingerprint;

@@ -41,6 +41,12 @@ async function revoke(operator, context) {
   }
 }
 
+/** The cluster keeps one admin credential that neither expires nor depends on a sign-in. */
+function isLastAdmin(operator, operators) {
+  const admins = operators.filter(({ role, expires, provenance }) => role === "admin" && !expires && !provenance.signedInUser);
+  return admins.length === 1 && admins[0] === operator;
+}
+
 function addOperatorForm(context) {
   const fields = [
     field("Name", input("name", { required: true, maxlength: "63" })),
@@ -66,7 +72,7 @@ export function mount(container, context) {
           operators.sort(byName).map((operator) => [
             twoLines(operator.name, operator.provenance.description), twoLines(operator.role, operator.tags && `limited to ${operator.tags.join(", ")}`),
             operator.owner ? userLink(operator.owner) : "–", creator(operator.provenance), timeOrNever(operator.provenance.lastUsed), timeOrNever(operator.expires),
-            context.isAdmin ? button("Revoke", operator.id, () => revoke(operator, context).catch((error) => notify(error.message, true)), "danger") : ""]), ""),
+            context.isAdmin && !isLastAdmin(operator, operators) ? button("Revoke", operator.id, () => revoke(operator, context).catch((error) => notify(error.message, true)), "danger") : ""]), ""),
         el("h2", {}, "Identity provider"),
         table(`Group mappings for ${provider?.issuer}`, ["Group", "Role"], Object.entries(provider?.roles ?? {}),
           provider ? `No group of ${provider.issuer} has a role.` : "No identity provider is configured. Add a signIn section to your configuration and run “fabric apply”."),

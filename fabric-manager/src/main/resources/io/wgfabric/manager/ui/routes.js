@@ -1,12 +1,16 @@
 // Routes view: subnet routes and hubs.
-import { byName, list, mutate } from "./api.js";
+import { byName, get, list, mutate } from "./api.js";
 import { copyable } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
-import { button, checkbox, el, nodeLink, render, status } from "./dom.js";
+import { button, checkbox, count, el, nodeLink, render, status } from "./dom.js";
+import { isActive } from "./pairs.js";
 import { table } from "./table.js";
 
 export const title = "Routes";
 export const description = "Subnets, exit nodes and hubs that nodes make available to each other.";
+
+const COLUMNS = ["Subnet", "Router", "State", "Actions"];
+const MAX_PENDING_ROUTES = 5;
 
 async function setRoute(node, network, approve, context) {
   const values = await confirmDialog(`${approve ? "Approve" : "Withdraw"} ${network}?`,
@@ -41,14 +45,31 @@ function routeRow(node, network, context) {
 export function routeTable(nodes, cluster, context) {
   const rows = nodes.flatMap((node) =>
     (node.advertisedRoutes ?? []).filter((network) => !cluster.pools.includes(network)).map((network) => routeRow(node, network, context)));
-  return table("Subnet routes", ["Subnet", "Router", "State", "Actions"], rows,
+  return table("Subnet routes", COLUMNS, rows,
     "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on the node.");
+}
+
+/** Lists the advertised subnets that await approval, if there are any. */
+export function pendingRoutes(nodes, cluster, context) {
+  const rows = nodes.filter(isActive).flatMap((node) => (node.advertisedRoutes ?? [])
+    .filter((network) => !cluster.pools.includes(network) && !node.routes?.includes(network)).map((network) => routeRow(node, network, context)));
+  return rows.length > 0 && table(`${count(rows.length, "route")} awaiting approval`, COLUMNS, rows.slice(0, MAX_PENDING_ROUTES), "", { sortable: false });
+}
+
+/** A hub needs an endpoint. Devices need a gateway, which must be a hub, and so does the hub topology. */
+function canToggleHub(node, nodes, mesh, gateways) {
+  if (!node.hub) {
+    return node.endpoints.addresses.length > 0;
+  }
+  const isOnlyGateway = gateways.nodes.length === 1 && gateways.nodes[0] === node.name && nodes.some((other) => other.device);
+  return !isOnlyGateway && (mesh.topology !== "hub" || mesh.hubs.some((name) => name !== node.name));
 }
 
 export function mount(container, context) {
   return {
     async update(cluster) {
-      const nodes = (await list("/v1/nodes")).sort(byName);
+      const [nodes, mesh, gateways] = await Promise.all([list("/v1/nodes"), get("/v1/mesh"), get("/v1/gateways")]);
+      nodes.sort(byName);
       const isPool = (network) => cluster.pools.includes(network);
       const hubCandidates = nodes.filter((node) => node.backend !== "none").filter((node) => node.hub || node.role === "mgmt" || node.advertisedRoutes?.some(isPool));
       render(container,
@@ -56,7 +77,7 @@ export function mount(container, context) {
         el("h2", {}, "Hubs"),
         table("Nodes that can forward traffic for other nodes", ["Node", "State", "Actions"],
           hubCandidates.map((node) => [nodeLink(node.name, node.id), node.hub ? status("hub") : el("span", { class: "status advertised" }, "eligible"),
-            context.canWrite ? button(node.hub ? "Disable hub" : "Enable hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
+            context.canWrite && canToggleHub(node, nodes, mesh, gateways) ? button(node.hub ? "Disable hub" : "Enable hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
           "No nodes are eligible to be a hub."));
     },
   };

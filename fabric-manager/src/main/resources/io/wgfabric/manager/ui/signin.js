@@ -1,6 +1,6 @@
 // Sign-in page. Exchanges an operator credential for a session; the credential is never stored or displayed.
 import { signIn } from "./api.js";
-import { button, el, field, link, mono } from "./dom.js";
+import { button, el, field, link, mono, render } from "./dom.js";
 import { redirectToProvider } from "./provider.js";
 
 const MAX_FILE_BYTES = 64 * 1024;
@@ -58,12 +58,15 @@ export function renderSignIn(container, reason, provider, onSignedIn) {
       form.reset();
     }
   });
-  container.replaceChildren(el("section", { class: "card signin" },
-    el("h1", {}, "Sign in"),
-    provider?.joinCommand && el("p", {}, "This page is for operators. To connect your own laptop or phone, go to ", link("My devices", "account"), "."),
-    provider && providerSignIn(provider, errorMessage),
-    el("p", { class: "soft" }, "Use an operator credential file. The first manager has one in its data directory. On a phone, scan the QR code printed by ",
-      mono("fabric operator login"), "."),
-    form));
+  render(container,
+    provider?.joinCommand && el("section", { class: "card signin" }, el("h2", {}, "Connect your laptop or phone"),
+      el("p", {}, "To add, renew or remove your own devices, go to ", link("My devices", "account"), ".")),
+    el("section", { class: "card signin" },
+      el("h1", {}, "Sign in"),
+      el("p", { class: "soft" }, "For operators, who manage this network."),
+      provider && providerSignIn(provider, errorMessage),
+      form,
+      el("details", {}, el("summary", {}, "Where to get a credential"),
+        el("p", {}, "The first manager has a credential file in its data directory. On a phone, scan the QR code printed by ", mono("fabric operator login"), "."))));
   (provider ? container.querySelector("button") : credentialInput).focus();
 }

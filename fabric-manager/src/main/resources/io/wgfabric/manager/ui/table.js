@@ -37,6 +37,8 @@ function sortKey(cell) {
   if (number !== undefined) {
     return number === "" ? null : Number(number);
   }
+  cell.querySelectorAll("wbr").forEach((lineBreak) => lineBreak.remove());
+  cell.normalize();
   const text = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT).nextNode()?.data ?? "";
   return text === "" || text === "–" ? null : text.replace(/^([0-9a-f]{0,4}:){2,7}[0-9a-f]{0,4}/, ipv6Key);
 }
@@ -44,7 +46,7 @@ function sortKey(cell) {
 /** Sorts rows by a column. Cells without a value come last in both directions. */
 function sorted(rows, { column, descending }) {
   const compare = (a, b) => (typeof a === "number" ? a - b : collator.compare(a, b)) * (descending ? -1 : 1);
-  return rows.map((row) => [sortKey(el("td", {}, contentOf(row[column]))), row])
+  return rows.map((row) => [sortKey(el("td", {}, contentOf(row[column])).cloneNode(true)), row])
     .sort(([a], [b]) => (a === null || b === null ? (a === null) - (b === null) : compare(a, b)))
     .map(([, row]) => row);
 }

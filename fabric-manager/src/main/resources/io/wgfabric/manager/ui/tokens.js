@@ -39,7 +39,7 @@ export async function addNode(context) {
 function createTokenForm(context) {
   const result = el("div", { "aria-live": "polite" });
   const fields = [
-    field("Role", select("role", [["peer", "peer"], ["device", "device"], ["mgmt", "manager"]])),
+    field("Role", select("role", [["peer", "peer"], ["device", "device"], ...(context.isAdmin ? [["mgmt", "manager"]] : [])])),
     field("Valid for", select("ttl", TTL_OPTIONS)),
     field("Maximum uses (0 = unlimited)", input("uses", { type: "number", min: "0", max: "1000000", value: "1", required: true })),
     field("Node name (optional)", input("name", { maxlength: "63" })),
@@ -69,7 +69,7 @@ function createTokenForm(context) {
 
 async function revoke(token, context) {
   const values = await confirmDialog(`Revoke ${token.id}?`, "New nodes will no longer be able to join with this token.", "Revoke",
-    [checkbox("cascade", `Also quarantine the ${token.nodes.length} nodes that joined with it`)], true);
+    [token.nodes.length > 0 && checkbox("cascade", `Also quarantine the ${count(token.nodes.length, "node")} that joined with it`)], true);
   if (values) {
     const cascade = values.cascade === "on";
     await runAction(() => mutate("DELETE", `/v1/tokens/${encodeURIComponent(token.id)}${cascade ? "?cascade=true" : ""}`),
@@ -109,7 +109,7 @@ export function mount(container, context) {
           () => creator(token.provenance),
           `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`, () => timeOrNever(token.provenance.lastUsed),
           relativeTime(token.expires), [...token.tags].join(", "), String(token.nodes.length),
-          context.canWrite && token.revoked === undefined
+          context.canWrite && token.revoked === undefined && (["valid", "not-yet-valid"].includes(token.state) || token.nodes.length > 0)
             ? el("button", { type: "button", class: "danger", "data-key": token.id, "aria-label": `Revoke ${token.id}`, on: () => revoke(token, context) }, "Revoke")
             : "",
         ]), "No tokens."),

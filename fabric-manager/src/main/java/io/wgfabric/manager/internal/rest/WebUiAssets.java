@@ -53,6 +53,7 @@ public final class WebUiAssets {
             "overview.js",
             "nodes.js",
             "devices.js",
+            "enroll.js",
             "mesh.js",
             "pairs.js",
             "ring.js",
