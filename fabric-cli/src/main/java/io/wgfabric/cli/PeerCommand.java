@@ -46,6 +46,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric peer}, which runs and configures the agent on this host. */
 public @Command(
@@ -340,8 +341,12 @@ public @Command(
                     routesWithoutSnat(store, subnets.stream().map(Prefix::parse).toList());
             var body =
                     new SetRoutesRequest(advertised.stream().map(Prefix::parse).toList());
-            NodeClientFactory.of(store)
-                    .call("PUT", "/v1/nodes/" + identity.node() + "/advertised-routes", body, String.class);
+            List<Prefix> approved = NodeClientFactory.of(store)
+                    .call("PUT", "/v1/nodes/" + identity.node() + "/advertised-routes", body, JsonNode.class)
+                    .path("routes")
+                    .valueStream()
+                    .map(route -> Prefix.parse(route.asString()))
+                    .toList();
             new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
             new HostSettingsStore(store).saveAdvertisedRoutes(body.routes());
             new AgentApiClient(store).reloadSettings();
@@ -350,9 +355,11 @@ public @Command(
                 nodeOptions.println(name + " advertises no routes.");
             }
             if (!subnets.isEmpty()) {
-                nodeOptions.println(name + " advertises " + String.join(", ", subnets)
-                        + ". To approve, an operator runs: fabric node routes " + name + " --approve "
-                        + String.join(",", subnets));
+                String next = subnets.stream().map(Prefix::parse).allMatch(approved::contains)
+                        ? "No further approval is needed."
+                        : "To approve, an operator runs: fabric node routes " + name + " --approve "
+                                + String.join(",", subnets);
+                nodeOptions.println(name + " advertises " + String.join(", ", subnets) + ". " + next);
             }
             if (!withoutSnat.isEmpty()) {
                 nodeOptions.println("Source NAT is off for " + join(withoutSnat, ", ")

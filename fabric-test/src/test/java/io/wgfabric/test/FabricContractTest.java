@@ -52,6 +52,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicyApi;
 import io.wgfabric.api.policy.PolicyStatus;
+import io.wgfabric.api.routes.RouteApi;
 import io.wgfabric.api.services.ServiceInfo;
 import io.wgfabric.api.tenants.TenantInfo;
 import io.wgfabric.api.tokens.TokenApi;
@@ -650,6 +651,23 @@ abstract class FabricContractTest extends FabricTestBase {
 
         fabric.services().remove("orders");
         assertFails(INVALID, "services().list()", () -> fabric.services().remove("orders"));
+    }
+
+    @Test
+    void routeOfATagNeedsNoFurtherApproval() {
+        Prefix subnet = Prefix.parse("192.168.7.0/24");
+        submit(new AdvertiseRoutes(joinAgent("router", "192.0.2.4").id(), List.of(subnet)));
+
+        fabric.routes().approveForTag("office", List.of("192.168.7.0/24"));
+
+        assertEquals(
+                List.of(new RouteApi.TagRoutes("office", List.of(subnet))),
+                fabric.routes().tagRoutes());
+        assertEquals(
+                List.of(subnet),
+                fabric.nodes().setTags("router", Set.of("office")).routing().routes());
+        fabric.routes().approveForTag("office", List.of());
+        assertEquals(List.of(), fabric.nodes().get("router").routing().routes());
     }
 
     @Test

@@ -69,6 +69,8 @@ public final class ClusterLimits {
     public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
     /** The maximum number of subnet routes that a node can advertise. */
     public static final int MAX_ROUTES = 16;
+    /** The maximum number of tags that have approved routes. */
+    public static final int MAX_ROUTE_TAGS = 256;
     /** The minimum interval of automatic key rotation. A rotation takes several seconds. */
     public static final Duration MIN_KEY_ROTATION_INTERVAL = Duration.ofSeconds(10);
     /** The maximum interval of automatic key rotation. */

@@ -420,6 +420,9 @@ public enum MessageCode {
     LAST_HUB("node %s is the last hub, and the hub topology requires one; add another hub first"),
     ROUTES_ADVERTISED("advertises %s"),
     ROUTE_LIMIT_REACHED("a node can advertise at most %s routes"),
+    ROUTE_TAG_LIMIT_REACHED("at most %s tags can have approved routes"),
+    ROUTE_APPROVED_BY_TAG("route %s is approved for the tag %s, which node %s has; remove the tag from the node,"
+            + " or the route from the tag with 'fabric node tag-routes'"),
     ROUTE_DUPLICATED("the list of routes contains a duplicate"),
     ROUTE_OVERLAPS_POOL("%s overlaps with the cluster's pool %s"),
     DEVICE_AS_EXIT_NODE(

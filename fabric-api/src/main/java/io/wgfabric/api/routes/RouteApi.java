@@ -1,13 +1,17 @@
 package io.wgfabric.api.routes;
 
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeInfo;
 import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which traffic a node forwards for others. Each change returns the node. See {@code Fabric} for the conventions. Thread-safe. */
+/** Decides which traffic a node forwards for others. A change to a node returns it. See {@code Fabric} for the conventions. Thread-safe. */
 public interface RouteApi {
     /**
      * Sets which of the subnet routes that a node advertises are approved. Those that are not listed lose their approval.
+     * The request is rejected if it omits a route that the node has {@linkplain #approveForTag through a tag}.
      *
      * @param routes such as {@code 192.168.1.0/24}, or {@code 0.0.0.0/0} for an exit node
      */
@@ -24,6 +28,33 @@ public interface RouteApi {
      */
     NodeInfo approve(String node, Collection<String> routes, boolean standby, @Nullable String etag);
 
+    /**
+     * Sets which routes are approved in advance for the nodes that have a tag permanently. Such a node gets each route as
+     * soon as it advertises exactly that prefix, as a standby if another node with the tag already routes it. A route that
+     * overlaps any other route still needs {@link #approve}. A node loses the route when it loses the tag, or when the route
+     * is no longer listed here. Requires the admin role.
+     *
+     * @param routes at most 16, such as {@code 192.168.1.0/24}, or {@code 0.0.0.0/0} for an exit node; empty for none. At most
+     *     256 tags can have routes
+     */
+    TagRoutes approveForTag(String tag, Collection<String> routes);
+
+    /** Returns the tags that have {@linkplain #approveForTag approved routes}, ordered by tag. */
+    List<TagRoutes> tagRoutes();
+
     /** Sets whether a node forwards traffic between other nodes. A hub needs a reachable endpoint. */
     NodeInfo setHub(String node, boolean hub);
+
+    /**
+     * The routes that are approved in advance for the nodes with a tag. Immutable.
+     *
+     * @param tag the tag, which a node must have permanently
+     * @param routes the subnets, and the default routes of an exit node; at most 16
+     */
+    record TagRoutes(String tag, List<Prefix> routes) {
+        public TagRoutes {
+            Objects.requireNonNull(tag);
+            routes = List.copyOf(routes);
+        }
+    }
 }

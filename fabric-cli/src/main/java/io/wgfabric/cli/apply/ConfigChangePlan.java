@@ -113,7 +113,9 @@ final class ConfigChangePlan {
         nodes.forEach((name, desired) -> planHub(name, desired, true));
         Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
         nodes.forEach((name, desired) -> planHub(name, desired, false));
-        planRoutes(nodes);
+        SortedMap<String, SortedSet<Prefix>> tagRoutes = Objects.requireNonNullElse(file.tagRoutes(), live.tagRoutes);
+        planTagRoutes(tagRoutes);
+        planRoutes(nodes, tagRoutes);
         // A name can move from a service to a DNS record, or the other way. A record can also name a service.
         Optional.ofNullable(file.services()).ifPresent(this::planServiceRemovals);
         Optional.ofNullable(file.dns()).ifPresent(this::planRecordRemovals);
@@ -328,35 +330,68 @@ final class ConfigChangePlan {
         }
     }
 
-    /** Plans the changes to subnet routes. Removals come before additions, because two nodes may swap routes. */
-    private void planRoutes(SortedMap<String, NodeConfig> nodes) {
+    /** Plans the routes of tags. Removals come last, so that a route can move between two tags of a router. */
+    private void planTagRoutes(SortedMap<String, SortedSet<Prefix>> desired) {
+        desired.forEach((tag, routes) -> {
+            if (!routes.isEmpty() && !routes.equals(live.tagRoutes.get(tag))) {
+                addRequest(
+                        (live.tagRoutes.containsKey(tag) ? "~" : "+") + " tag " + tag + ": routes " + routes,
+                        api -> api.routes().approveForTag(tag, toStrings(List.copyOf(routes))));
+            }
+        });
+        live.tagRoutes.forEach((tag, routes) -> {
+            if (orEmpty(desired.get(tag)).isEmpty()) {
+                addRequest(
+                        "- tag " + tag + ": routes " + routes,
+                        api -> api.routes().approveForTag(tag, List.of()));
+            }
+        });
+    }
+
+    /**
+     * Plans the changes to subnet routes. Removals come before additions, because two nodes may swap routes. The managers
+     * add and remove the routes of a node's tags.
+     */
+    private void planRoutes(SortedMap<String, NodeConfig> nodes, SortedMap<String, SortedSet<Prefix>> tagRoutes) {
         List<Runnable> additions = new ArrayList<>();
         nodes.forEach((name, desired) -> {
-            Set<Prefix> approved = CurrentClusterConfig.approvedRoutes(node(name));
-            List<Prefix> advertised = CurrentClusterConfig.advertisedRoutes(node(name));
+            NodeInfo node = node(name);
+            Set<String> tags = new TreeSet<>(orEmpty(desired.tags()));
+            CurrentClusterConfig.temporaryTags(node).forEach(tags::remove);
+            Set<Prefix> ofTags = CurrentClusterConfig.routesOfTags(node, tags, tagRoutes);
+            Set<Prefix> ofCurrentTags =
+                    CurrentClusterConfig.routesOfTags(node, CurrentClusterConfig.permanentTags(node), live.tagRoutes);
+            Set<Prefix> approved = CurrentClusterConfig.approvedRoutes(node);
+            approved.removeIf(route -> ofCurrentTags.contains(route) && !ofTags.contains(route));
+            List<Prefix> advertised = CurrentClusterConfig.advertisedRoutes(node);
             List<Prefix> target = new ArrayList<>();
             for (Prefix subnet : orEmpty(desired.routes())) {
-                if (advertised.contains(subnet) || node(name).device() != null) {
+                if (advertised.contains(subnet) || node.device() != null) {
                     target.add(subnet);
                 } else {
                     notes.add("node " + name + " does not advertise " + subnet + " yet");
                 }
             }
             List<Prefix> retained = target.stream().filter(approved::contains).toList();
-            if (retained.size() < approved.size()) {
-                addNodeUpdate(
-                        name, "routes " + retained, (api, id) -> api.routes().approve(id, toStrings(retained)));
+            if (!approved.stream().allMatch(route -> target.contains(route) || ofTags.contains(route))) {
+                addNodeUpdate(name, "routes " + retained, (api, id) -> approve(api, id, retained, ofTags, false));
             }
             if (retained.size() < target.size()) {
                 recordGrant(name);
                 boolean sameSite = desired.sameSite() != null;
                 additions.add(() -> addNodeUpdate(
-                        name,
-                        "routes " + target,
-                        (api, id) -> api.routes().approve(id, toStrings(target), sameSite, null)));
+                        name, "routes " + target, (api, id) -> approve(api, id, target, ofTags, sameSite)));
             }
         });
         additions.forEach(Runnable::run);
+    }
+
+    /** Reads the node again, because earlier steps may have given it routes of its tags, which it must keep. */
+    private static void approve(Fabric api, String id, List<Prefix> routes, Set<Prefix> ofTags, boolean sameSite) {
+        Set<Prefix> all = CurrentClusterConfig.approvedRoutes(api.nodes().get(id));
+        all.retainAll(ofTags);
+        all.addAll(routes);
+        api.routes().approve(id, toStrings(List.copyOf(all)), sameSite, null);
     }
 
     private void planServiceRemovals(SortedMap<String, ServiceConfig> desired) {

@@ -64,6 +64,8 @@ final class CurrentClusterConfig {
 
     final SortedMap<String, NodeInfo> nodes = new TreeMap<>();
 
+    final SortedMap<String, SortedSet<Prefix>> tagRoutes = new TreeMap<>();
+
     final DnsConfig dns;
     final SortedMap<String, ServiceConfig> services = new TreeMap<>();
 
@@ -87,6 +89,7 @@ final class CurrentClusterConfig {
         this.client = client;
         pools = client.ipam().pools().stream().map(PoolUsage::pool).toList();
         client.nodes().list().forEach(node -> nodes.put(node.name().text(), node));
+        client.routes().tagRoutes().forEach(row -> tagRoutes.put(row.tag(), new TreeSet<>(row.routes())));
         boolean hasDevices = nodes.values().stream().anyMatch(node -> node.device() != null);
         for (AddressAllocationInfo row : client.ipam().addresses()) {
             NodeName name = row.reservedFor();
@@ -182,6 +185,7 @@ final class CurrentClusterConfig {
                 reservations,
                 mesh,
                 customized,
+                tagRoutes,
                 dns,
                 services,
                 sorted,
@@ -195,6 +199,7 @@ final class CurrentClusterConfig {
     private NodeConfig nodeConfig(NodeInfo node) {
         boolean hub = node.routing().hub();
         SortedSet<Prefix> routes = approvedRoutes(node);
+        routes.removeAll(routesOfTags(node, permanentTags(node), tagRoutes));
         boolean sameSite = routes.stream()
                 .filter(route -> route.length() > 0)
                 .anyMatch(route -> nodes.values().stream()
@@ -220,6 +225,15 @@ final class CurrentClusterConfig {
 
     static SortedSet<Prefix> approvedRoutes(NodeInfo node) {
         return new TreeSet<>(node.routing().routes());
+    }
+
+    /** Returns the routes that are approved in advance for a node with these permanent tags. */
+    static Set<Prefix> routesOfTags(NodeInfo node, Set<String> tags, Map<String, SortedSet<Prefix>> tagRoutes) {
+        Set<Prefix> routes = new TreeSet<>();
+        if (node.device() == null) {
+            tags.forEach(tag -> routes.addAll(DeclarativeClusterConfig.orEmpty(tagRoutes.get(tag))));
+        }
+        return routes;
     }
 
     static List<Prefix> advertisedRoutes(NodeInfo node) {

@@ -50,6 +50,7 @@ import tools.jackson.databind.node.StringNode;
  *
  * @param reservations reserved addresses by node name
  * @param nodes per-node settings; unlisted nodes are left unchanged
+ * @param tagRoutes the routes that are approved in advance, by tag
  * @param services services by name
  * @param tokens the currently valid join tokens without a tenant
  * @param joinRules the rules that admit workloads, in the order in which they are tried
@@ -63,6 +64,7 @@ public record DeclarativeClusterConfig(
         @Nullable SortedMap<String, SortedSet<Address>> reservations,
         @Nullable MeshSection mesh,
         @Nullable SortedMap<String, NodeConfig> nodes,
+        @Nullable SortedMap<String, SortedSet<Prefix>> tagRoutes,
         @Nullable DnsConfig dns,
         @Nullable SortedMap<String, ServiceConfig> services,
         @Nullable List<TokenConfig> tokens,
@@ -82,7 +84,7 @@ public record DeclarativeClusterConfig(
      *
      * @param tags the permanent tags
      * @param hub null for the default: managers are hubs, other nodes are not
-     * @param routes the approved subnet routes
+     * @param routes the approved subnet routes, apart from those of its tags
      * @param sameSite whether other nodes may route the same subnets, for failover
      */
     record NodeConfig(

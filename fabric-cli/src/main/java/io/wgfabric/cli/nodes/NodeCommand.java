@@ -18,6 +18,7 @@ import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.api.policy.PolicyApi.NodeAccess;
 import io.wgfabric.api.policy.PolicyApi.RuleAccess;
+import io.wgfabric.api.routes.RouteApi.TagRoutes;
 import io.wgfabric.api.services.ServiceInfo;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutageFormatter;
@@ -79,6 +80,7 @@ import picocli.CommandLine.Parameters;
     NodeCommand.TagCommand.class,
     NodeCommand.HubCommand.class,
     NodeCommand.RoutesCommand.class,
+    NodeCommand.TagRoutesCommand.class,
     NodeCommand.RemoveCommand.class
 })
 public final class NodeCommand {
@@ -567,6 +569,48 @@ public final class NodeCommand {
                         subnet,
                         standby.contains(subnet) ? "yes (standby)" : approvedRoutes.contains(subnet) ? "yes" : "no");
             }
+            return table.toString();
+        }
+    }
+
+    @Command(
+            name = "tag-routes",
+            description = "Show or approve routes in advance for the nodes with a tag, so that a new router needs no"
+                    + " further approval.",
+            footer = {
+                "  fabric node tag-routes",
+                "  fabric node tag-routes office-router --approve 192.168.7.0/24",
+                "  fabric node tag-routes office-router --approve none",
+            })
+    static final class TagRoutesCommand extends AbstractApiCommand {
+        @Parameters(arity = "0..1", paramLabel = "TAG", description = "Tag of the routers. Default: show all tags.")
+        private @Nullable String tag;
+
+        @Option(
+                names = "--approve",
+                paramLabel = "CIDR",
+                split = ",",
+                description = "Comma-separated routes to approve, or 'none'. Replaces the tag's current routes.")
+        private @Nullable List<String> approved;
+
+        @Override
+        protected void run() throws IOException {
+            List<TagRoutes> rows;
+            if (approved == null) {
+                rows = client.api().routes().tagRoutes().stream()
+                        .filter(row -> tag == null || row.tag().equals(tag))
+                        .toList();
+            } else if (tag == null) {
+                throw new IllegalArgumentException("--approve needs a tag: fabric node tag-routes TAG --approve CIDR");
+            } else {
+                rows = List.of(client.api().routes().approveForTag(tag, noneToEmpty(approved)));
+            }
+            printer.print(rows, TagRoutesCommand::format);
+        }
+
+        private static String format(List<TagRoutes> rows) {
+            TextTable table = new TextTable("TAG", "APPROVED ROUTES");
+            rows.forEach(row -> table.row(row.tag(), TableCellFormatter.join(row.routes())));
             return table.toString();
         }
     }

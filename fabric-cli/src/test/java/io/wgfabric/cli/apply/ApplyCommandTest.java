@@ -122,6 +122,36 @@ class ApplyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    void routesOfATagAreAppliedAndExportedOnce() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        join(manager, "gw-1", createToken(manager, "--name", "gw-1"), "192.168.7.0/24", "192.168.9.0/24");
+        String byTag = """
+                tagRoutes: {office: [192.168.7.0/24]}
+                nodes: {gw-1: {tags: [office], routes: [192.168.9.0/24]}}
+                """;
+        String byHand = """
+                tagRoutes: {}
+                nodes: {gw-1: {tags: [office], routes: [192.168.7.0/24, 192.168.9.0/24]}}
+                """;
+
+        for (String file : List.of(byTag, byHand, byTag)) {
+            apply(manager, 0, file);
+
+            assertFalse(run(manager, 0, "node", "routes", "gw-1").contains("no"));
+            assertEquals(NO_CHANGES, apply(manager, 0, file));
+            String exported = run(manager, 0, "export");
+            assertEquals(exported.indexOf("192.168.7.0"), exported.lastIndexOf("192.168.7.0"), exported);
+            assertEquals(NO_CHANGES, apply(manager, 0, exported));
+        }
+        assertEquals("TAG      APPROVED ROUTES\noffice   192.168.7.0/24\n", run(manager, 0, "node", "tag-routes"));
+        assertTrue(
+                run(manager, 1, "node", "routes", "gw-1", "--approve", "none").contains("for the tag office"));
+
+        run(manager, 0, "node", "tag-routes", "office", "--approve", "none");
+        assertTrue(run(manager, 0, "node", "routes", "gw-1").contains("192.168.7.0/24   no"));
+    }
+
+    @Test
     void applyIsIdempotentAndExportRoundTrips() throws IOException {
         ManagerServer first = bootstrap("m1");
         Revision before = view(first).revision();

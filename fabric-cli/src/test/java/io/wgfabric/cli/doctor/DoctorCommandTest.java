@@ -180,6 +180,8 @@ class DoctorCommandTest extends ClusterTestBase {
 
         runOn("m1", 0, "node", "routes", "gw", "--approve", "192.168.7.0/24,192.168.8.0/24");
         assertLinesMatch(List.of("warn the offer to be a hub .*"), findings("gw", "routes"));
+        String again = runOn("gw", 0, "peer", "advertise-routes", "192.168.7.0/24,hub", "--withdraw");
+        assertTrue(again.contains("No further approval is needed"), again);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicySelector.Kind;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param dns the DNS settings
  * @param gateways the gateway settings; null if no gateway was ever configured
  * @param provider the OpenID Connect provider; null if user sign-in is disabled
+ * @param tagRoutes the routes that are approved for the nodes with a tag, by tag
  */
 @RecordBuilder
 public record Cluster(
@@ -45,8 +47,16 @@ public record Cluster(
         List<PolicyVersion> policyVersions,
         DnsSettings dns,
         @Nullable GatewaySettings gateways,
-        @Nullable IdentityProvider provider)
+        @Nullable IdentityProvider provider,
+        @Nullable SortedMap<String, List<Prefix>> tagRoutes)
         implements ClusterBuilder.With {
+
+    public Cluster {
+        // An empty map is omitted from the JSON.
+        tagRoutes = tagRoutes == null || tagRoutes.isEmpty()
+                ? null
+                : Collections.unmodifiableSortedMap(new TreeMap<>(tagRoutes));
+    }
 
     /** Creates a cluster with default settings. */
     public Cluster(
@@ -63,7 +73,13 @@ public record Cluster(
                 List.of(),
                 DnsSettings.DEFAULT,
                 null,
+                null,
                 null);
+    }
+
+    @Override
+    public SortedMap<String, List<Prefix>> tagRoutes() {
+        return tagRoutes == null ? Collections.emptySortedMap() : tagRoutes;
     }
 
     /** Returns the active access policy, or empty if all traffic between nodes is allowed. */

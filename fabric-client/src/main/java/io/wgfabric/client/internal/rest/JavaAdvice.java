@@ -33,6 +33,7 @@ public final class JavaAdvice {
             entry("ipam list", "ipam().addresses()"),
             entry("node hub", "routes().setHub(…)"),
             entry("node routes", "routes().approve(…)"),
+            entry("node tag-routes", "routes().approveForTag(…)"),
             entry("node show", "nodes().get(…)"),
             entry("policy show", "policy().get()"),
             entry("dns list", "dns().get()"),

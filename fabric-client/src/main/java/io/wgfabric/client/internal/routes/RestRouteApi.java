@@ -9,6 +9,7 @@ import io.wgfabric.client.internal.nodes.NodeMessages.SetHubRequest;
 import io.wgfabric.client.internal.rest.RestClient;
 import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.util.Collection;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link RouteApi} with REST requests. */
@@ -18,6 +19,17 @@ public record RestRouteApi(RestClient client) implements RouteApi {
         var request = new SetRoutesRequest(routes.stream().map(Prefix::parse).toList());
         return (etag == null ? client : client.ifMatch(etag))
                 .call("PUT", path("/v1/nodes", node) + "/routes?same-site=" + standby, request, NodeInfo.class);
+    }
+
+    @Override
+    public TagRoutes approveForTag(String tag, Collection<String> routes) {
+        var request = new TagRoutes(tag, routes.stream().map(Prefix::parse).toList());
+        return client.call("POST", "/v1/tag-routes", request, TagRoutes.class);
+    }
+
+    @Override
+    public List<TagRoutes> tagRoutes() {
+        return client.list("/v1/tag-routes", TagRoutes.class);
     }
 
     @Override

@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuditedFields {
     /** The subjects that stand for groups of cluster settings. */
-    static final List<String> SETTINGS = List.of("mesh", "policy", "dns", "identity-provider", "join-rules");
+    static final List<String> SETTINGS =
+            List.of("mesh", "policy", "dns", "identity-provider", "join-rules", "tag-routes");
 
     private final FabricState state;
     private final SortedMap<String, SortedSet<String>> fields = new TreeMap<>();
@@ -57,6 +58,7 @@ public final class AuditedFields {
             case "dns" -> addDns(cluster.dns());
             case "identity-provider" -> Optional.ofNullable(cluster.provider()).ifPresent(this::addProvider);
             case "join-rules" -> state.access().joinRules().forEach(stored -> addJoinRule(stored.rule()));
+            case "tag-routes" -> add("routes", cluster.tagRoutes());
             default -> {
                 node(state, subject).ifPresent(this::addNode);
                 operator(state, subject).ifPresent(this::addOperator);

@@ -39,6 +39,7 @@ final class JsonTypeTags {
         @JsonSubTypes.Type(name = "identity-provider-set", value = Event.IdentityProviderSet.class),
         @JsonSubTypes.Type(name = "user-changed", value = Event.UserChanged.class),
         @JsonSubTypes.Type(name = "join-rules-set", value = Event.JoinRulesSet.class),
+        @JsonSubTypes.Type(name = "tag-routes-set", value = Event.TagRoutesSet.class),
     })
     interface EventMixin {}
 

@@ -82,6 +82,9 @@ public sealed interface Event {
 
     record JoinRulesSet() implements Event {}
 
+    /** The routes that are approved for a tag were replaced. */
+    record TagRoutesSet(String tag) implements Event {}
+
     /** Pre-shared keys were enabled or disabled. Also emitted if the setting did not change. */
     record PresharedKeysSet(PresharedKeyState keys) implements Event {}
 

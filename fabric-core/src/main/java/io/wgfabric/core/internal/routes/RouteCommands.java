@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.routes;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
@@ -20,6 +21,7 @@ public final class RouteCommands {
             define("bypass-hub/1", BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
             define("advertise-routes/1", AdvertiseRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
             define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
+            define("set-tag-routes/1", SetTagRoutes.class, c -> admins(TagRouteHandler.SUBJECT), TagRouteHandler::set),
             define(
                     "activate-router/1",
                     ActivateRouter.class,
@@ -77,6 +79,14 @@ public final class RouteCommands {
         /** Creates a command that approves a node's subnet routes. They must not overlap another node's routes. */
         public ApproveRoutes(NodeId node, List<Prefix> routes) {
             this(node, routes, false);
+        }
+    }
+
+    /** Sets the routes that are approved for the nodes with a tag. An empty list removes the tag's entry. */
+    public record SetTagRoutes(String tag, List<Prefix> routes) implements Command {
+        public SetTagRoutes {
+            Objects.requireNonNull(tag);
+            routes = List.copyOf(routes);
         }
     }
 

@@ -28,26 +28,26 @@ final class SubnetRouteChecker {
     private SubnetRouteChecker() {}
 
     /** Returns a rejection if no caller may advertise or approve the route, otherwise null. */
-    static @Nullable CommandHandlerResult checkRange(StateTransaction tx, Node router, Prefix route) {
+    static @Nullable CommandHandlerResult checkRange(Object subject, Prefix route) {
         if (isExempt(route)) {
             return null;
         }
         if (!AddressRanges.isPrivate(route)
                 && route.length() < (route.isV4() ? MIN_PUBLIC_LENGTH_V4 : MIN_PUBLIC_LENGTH_V6)) {
-            return rejected(router.id(), ProblemType.INVALID, MessageCode.ROUTE_DIVERTS_INTERNET, route);
+            return rejected(subject, ProblemType.INVALID, MessageCode.ROUTE_DIVERTS_INTERNET, route);
         }
         return Stream.concat(
                         AddressRanges.NON_ROUTABLE.stream().filter(route::overlaps),
                         AddressRanges.METADATA.stream().filter(range -> range.contains(route)))
                 .findFirst()
-                .map(range -> rejected(
-                        router.id(), ProblemType.INVALID, MessageCode.ROUTE_OVERLAPS_LOCAL_RANGE, route, range))
+                .map(range ->
+                        rejected(subject, ProblemType.INVALID, MessageCode.ROUTE_OVERLAPS_LOCAL_RANGE, route, range))
                 .orElse(null);
     }
 
     /** Returns a rejection if the caller may not approve the route, otherwise null. */
     static @Nullable CommandHandlerResult checkApproval(StateTransaction tx, Node router, Prefix route) {
-        CommandHandlerResult rejection = checkRange(tx, router, route);
+        CommandHandlerResult rejection = checkRange(router.id(), route);
         if (rejection != null || isExempt(route) || PermissionChecker.isAdmin(tx)) {
             return rejection;
         }

@@ -25,6 +25,7 @@ import io.wgfabric.core.internal.state.StateTransaction;
 import io.wgfabric.core.internal.tenants.TenantHandler;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -110,7 +111,7 @@ public final class SubnetRoutingHandler {
         }
         for (Prefix network : command.routes()) {
             if (!node.routing().advertised().contains(network) && !pools(tx).contains(network)) {
-                CommandHandlerResult rejection = SubnetRouteChecker.checkRange(tx, node, network);
+                CommandHandlerResult rejection = SubnetRouteChecker.checkRange(node.id(), network);
                 if (rejection != null) {
                     return rejection;
                 }
@@ -125,7 +126,7 @@ public final class SubnetRoutingHandler {
         return accepted(node.id(), MessageCode.ROUTES_ADVERTISED, command.routes());
     }
 
-    private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
+    static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
         if (networks.size() > ClusterLimits.MAX_ROUTES) {
             return MessageCode.ROUTE_LIMIT_REACHED.with(ClusterLimits.MAX_ROUTES);
         }
@@ -160,6 +161,19 @@ public final class SubnetRoutingHandler {
         }
         if (new TreeSet<>(command.routes()).size() < command.routes().size()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.ROUTE_DUPLICATED);
+        }
+        for (Prefix network : node.routing().approved()) {
+            Optional<String> tag =
+                    TagRouteHandler.approvingTags(tx, node, network).findFirst();
+            if (tag.isPresent() && !command.routes().contains(network)) {
+                return rejected(
+                        node.id(),
+                        ProblemType.NODE_WRONG_STATE,
+                        MessageCode.ROUTE_APPROVED_BY_TAG,
+                        network,
+                        tag.get(),
+                        node.name());
+            }
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.

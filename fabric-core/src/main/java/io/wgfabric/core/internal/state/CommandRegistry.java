@@ -26,6 +26,7 @@ import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
 import io.wgfabric.core.internal.policy.PolicyCommands;
 import io.wgfabric.core.internal.routes.RouteCommands;
+import io.wgfabric.core.internal.routes.RouteCommands.SetTagRoutes;
 import io.wgfabric.core.internal.services.ServiceCommands;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
@@ -119,6 +120,8 @@ public final class CommandRegistry {
             tags.addAll(add.device().tags());
         } else if (command instanceof SetService service) {
             tags.add(service.tag());
+        } else if (command instanceof SetTagRoutes routes) {
+            tags.add(routes.tag());
         }
         if (subject instanceof NodeName service) {
             view.cluster().map(cluster -> cluster.dns().services().get(service)).ifPresent(tags::add);

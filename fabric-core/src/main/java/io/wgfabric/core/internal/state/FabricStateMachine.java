@@ -26,6 +26,7 @@ import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
+import io.wgfabric.core.internal.routes.TagRouteHandler;
 import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,7 @@ public final class FabricStateMachine {
             // Roll back the handler's partial changes.
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
         } else {
+            TagRouteHandler.reconcile(tx);
             OperatorCredentialHandler.recordUseByActor(tx);
         }
         CommandOutcome outcome = rejection == null

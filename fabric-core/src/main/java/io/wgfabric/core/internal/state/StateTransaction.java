@@ -28,6 +28,7 @@ import io.wgfabric.core.internal.identity.AccessTable;
 import io.wgfabric.core.internal.ipam.AddressAllocator;
 import io.wgfabric.core.internal.nodes.NodeTable;
 import io.wgfabric.core.internal.nodes.TombstoneTable;
+import io.wgfabric.core.internal.routes.TagRouteHandler;
 import io.wgfabric.core.internal.services.ServiceHandler;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -150,8 +151,10 @@ public final class StateTransaction {
 
     public void removeNode(Node node, Message cause) {
         nodeTable = nodeTable.minus(node);
-        // The successor of a manager must not get its temporary tags for good.
-        Node recorded = node.isManager() ? node.withTags(permanentTags(node)) : node;
+        // The successor of a manager must not get its temporary tags, or the routes of its tags, for good.
+        Node recorded = node.isManager()
+                ? TagRouteHandler.withoutRoutesOfTags(this, node).withTags(permanentTags(node))
+                : node;
         access = access.minusGrants(node.id(), tag -> true);
         secrets = secrets.minus(DeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {

@@ -117,6 +117,7 @@ import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
+import io.wgfabric.core.internal.routes.RouteCommands.SetTagRoutes;
 import io.wgfabric.core.internal.services.ServiceCommands.RemoveService;
 import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
@@ -431,6 +432,7 @@ public final class GoldenFileFixtures {
                         List.of(new DnsName("*.old"))));
         commands.put("change-dns-1-nulls", new ChangeDns(null, List.of(), List.of()));
         commands.put("set-dns-upstream-1", new SetDnsUpstream(UPSTREAM));
+        commands.put("set-tag-routes-1", new SetTagRoutes("router", List.of(Prefix.parse("192.168.7.0/24"))));
         commands.put("set-service-1", new SetService(SERVICE, "web"));
         commands.put("remove-service-1", new RemoveService(SERVICE));
         commands.put("set-node-services-1", new SetNodeServices(NODE, List.of(SERVICE)));
@@ -591,6 +593,7 @@ public final class GoldenFileFixtures {
                 new Event.IdentityProviderSet(),
                 new Event.UserChanged(USER),
                 new Event.JoinRulesSet(),
+                new Event.TagRoutesSet("router"),
                 new Event.TokenUsed(TokenId.of(2), NODE),
                 new Event.ServiceChanged(SERVICE),
                 new Event.TenantChanged("acme"),

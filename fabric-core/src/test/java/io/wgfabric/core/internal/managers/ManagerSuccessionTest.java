@@ -28,6 +28,7 @@ import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetTagRoutes;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import java.time.Duration;
 import java.util.List;
@@ -93,6 +94,17 @@ class ManagerSuccessionTest {
         assertEquals(old.addresses(), successor.addresses());
         assertEquals(old.routing(), successor.routing());
         assertEquals(Set.of("infra"), successor.tags());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void successorGetsTheRouteOfATagOnlyIfItIsStillApproved(boolean stillApproved) {
+        machine.commit(new SetTagRoutes("infra", List.of(SITE)));
+        remove(2);
+        List<Prefix> routes = stillApproved ? List.of(SITE) : List.of();
+        machine.commit(new SetTagRoutes("infra", routes));
+
+        assertEquals(routes, join(4, "m2", NodeRole.MGMT).routing().activeRoutes());
     }
 
     @Test

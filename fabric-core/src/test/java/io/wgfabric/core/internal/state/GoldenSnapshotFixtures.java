@@ -93,6 +93,7 @@ public final class GoldenSnapshotFixtures {
         states.put("state-1-membership", withMembershipChanges());
         states.put("state-1-signing", withSigningKeyRotation());
         states.put("state-1-routing", withRouting());
+        states.put("state-1-tag-routes", withTagRoutes());
         states.put("state-1-preshared", withPresharedKeys());
         states.put(
                 "state-1-routine", ClusterStateFixtures.transaction(baseState()).toState(requests(), audit(), audit()));
@@ -447,6 +448,15 @@ public final class GoldenSnapshotFixtures {
                 AuditLogHashChain.empty(),
                 AccessTable.EMPTY,
                 TreePMap.empty());
+    }
+
+    private static FabricState withTagRoutes() {
+        FabricState base = baseState();
+        return with(
+                Objects.requireNonNull(base.cluster())
+                        .withTagRoutes(new TreeMap<>(Map.of("router", List.of(Prefix.parse("192.168.7.0/24"))))),
+                base.keyring().secrets(),
+                base.nodes());
     }
 
     private static TreePMap<TokenId, Token> tokens() {

@@ -76,7 +76,7 @@ final class RestRouteTable {
                         new TenantResource(context, support).routes(),
                         new DnsResource(support).routes(),
                         new ServiceResource(context.api().services(), support, rollout::isAppliedByPeersOf).routes(),
-                        new SubnetRouteResource(nodes, context.api().nodes()).routes(),
+                        new SubnetRouteResource(nodes, context.api().nodes(), support).routes(),
                         new MeshSettingsResource(context, support).routes(),
                         new NodeConnectivityResource(context, support, broadcaster).routes(),
                         new RelayResource(relay, context.relayKeys()).routes(),

@@ -1,29 +1,39 @@
 package io.wgfabric.manager.internal.routes;
 
 import static io.wgfabric.manager.internal.nodes.NodeResource.NODE_ID;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ITSELF;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
 import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.api.routes.RouteApi.TagRoutes;
 import io.wgfabric.client.internal.nodes.NodeMessages.SetHubRequest;
 import io.wgfabric.core.internal.nodes.NodeService;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetTagRoutes;
 import io.wgfabric.manager.internal.nodes.NodeResource;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.util.List;
+import java.util.Map;
 
 /** REST endpoints for the traffic that a node forwards: subnet routes, and the role of a hub. */
 public final class SubnetRouteResource {
     private final NodeResource nodeResource;
     private final NodeService nodes;
+    private final AsyncRestResponder support;
 
-    public SubnetRouteResource(NodeResource nodeResource, NodeService nodes) {
+    public SubnetRouteResource(NodeResource nodeResource, NodeService nodes, AsyncRestResponder support) {
+        this.support = support;
         this.nodeResource = nodeResource;
         this.nodes = nodes;
     }
@@ -53,7 +63,31 @@ public final class SubnetRouteResource {
                                 "Make the node a standby router for subnets that another node already routes.")
                         .accepts(SetRoutesRequest.class)
                         .conditional()
-                        .returns(NodeInfo.class));
+                        .returns(NodeInfo.class),
+                route(GET, "/v1/tag-routes", this::listTagRoutes, VIEWER, MANAGER)
+                        .named(ApiTag.NODES, "listTagRoutes")
+                        .describedAs("Lists the routes that are approved in advance, ordered by tag.")
+                        .returnsPage(TagRoutes.class),
+                route(POST, "/v1/tag-routes", this::setTagRoutes, ADMIN)
+                        .named(ApiTag.NODES, "setTagRoutes")
+                        .describedAs("Replaces the routes that are approved in advance for the nodes with one tag.")
+                        .accepts(TagRoutes.class)
+                        .returns(TagRoutes.class));
+    }
+
+    private void listTagRoutes(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> exchange.page(
+                        read,
+                        read.view().cluster().stream().flatMap(cluster -> cluster.tagRoutes().entrySet().stream()),
+                        Map.Entry::getKey,
+                        entry -> new TagRoutes(entry.getKey(), entry.getValue())));
+    }
+
+    private void setTagRoutes(RestExchange exchange) {
+        TagRoutes body = exchange.parseBody(TagRoutes.class);
+        support.respondToCommand(exchange, new SetTagRoutes(body.tag(), body.routes()), 200, view -> body);
     }
 
     private void setHub(RestExchange exchange) {
