@@ -23,6 +23,7 @@ import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.DaemonThreads;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
@@ -155,7 +156,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         }
         var tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
         FirewallConflictDetector.findLeftoverTables(
-                        WireGuardBackendFactory.allInterfaces(interfaceName), new ProcessRunner(List.of()))
+                        new HostResources(interfaceName).wireGuardInterfaces(), new ProcessRunner(List.of()))
                 .ifPresent(conflict -> LOGGER.log(Level.WARNING, conflict.text()));
         return start(store, preferredManagers, tunnel);
     }

@@ -6,6 +6,7 @@ import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
@@ -370,7 +371,7 @@ final class Doctor {
             GatewaySettings gateways = netmap.gateways();
             Optional<Netmap.Member> self = netmap.member(identity.node());
             if (gateways != null && self.filter(Netmap.Member::isGateway).isPresent()) {
-                String name = WireGuardBackendFactory.deviceInterface(String.valueOf(identity.interfaceName()));
+                String name = new HostResources(String.valueOf(identity.interfaceName())).deviceInterface();
                 ImportedServerDetector.find(netmap, String.valueOf(identity.interfaceName()))
                         .ifPresentOrElse(
                                 server -> add(DiagnosticResult.warning(

@@ -1,5 +1,6 @@
 package io.wgfabric.cli.migration;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.api.net.Prefix;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +49,7 @@ record FirewallRule(String family, String chain, String text) {
             String[] header = table.split(" ", 3);
             if (header.length < 3
                     || !header[0].matches("ip6?|inet")
-                    || header[1].startsWith("wgfabric")
+                    || HostResources.isAgentTable(header[1])
                     || (skipIptables
                             && !header[0].equals("inet")
                             && IPTABLES_CHAIN.matcher(table).find())) {

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.HostInterfaces;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -64,7 +64,7 @@ final class HostInspector {
     private final Set<String> overlayInterfaces;
 
     HostInspector(String overlayInterface) {
-        overlayInterfaces = WireGuardBackendFactory.allInterfaces(overlayInterface);
+        overlayInterfaces = new HostResources(overlayInterface).wireGuardInterfaces();
     }
 
     ProcessRunner runner() {

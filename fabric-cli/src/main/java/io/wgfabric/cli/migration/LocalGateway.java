@@ -1,9 +1,9 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Prefix;
@@ -38,7 +38,7 @@ record LocalGateway(LocalNodeStore store, NodeId id, String overlayInterface) {
     }
 
     String deviceInterface() {
-        return WireGuardBackendFactory.deviceInterface(overlayInterface);
+        return new HostResources(overlayInterface).deviceInterface();
     }
 
     /** Replaces the advertised routes, like {@code fabric peer advertise-routes}. */

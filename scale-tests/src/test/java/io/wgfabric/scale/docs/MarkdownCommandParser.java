@@ -163,14 +163,22 @@ final class MarkdownCommandParser {
             case "run" -> List.of(new Setup(Entry.of(argument), false));
             case "until" -> List.of(new Setup(Entry.of(argument), true));
             case "file" -> List.of(saveBlock(argument, line + 1));
-            case "lan" -> List.of(new Setup(Entry.of(argument + "$ " + LAN_SCRIPT), false));
-            case "jwt" ->
-                List.of(new Setup(Entry.of(argument.replaceFirst(" ", "\\$ set -- ") + "\n" + JWT_SCRIPT), false));
+            case "lan" -> List.of(addLan(argument));
+            case "jwt" -> List.of(writeJwt(argument));
             case "provider" -> startProvider(argument);
             case "crash" -> words(argument).stream().map(Crash::new).toList();
             case "renumber" -> words(argument).stream().map(Renumber::new).toList();
             default -> List.of();
         };
+    }
+
+    static Setup addLan(String host) {
+        return new Setup(Entry.of(host + "$ " + LAN_SCRIPT), false);
+    }
+
+    /** @param arguments the host, file, issuer, audience and subject, separated by spaces */
+    static Setup writeJwt(String arguments) {
+        return new Setup(Entry.of(arguments.replaceFirst(" ", "\\$ set -- ") + "\n" + JWT_SCRIPT), false);
     }
 
     /** Returns a step that writes the fenced block at the given line to a file, on the previous step's host. */

@@ -18,6 +18,16 @@ public final class ShellHosts implements AutoCloseable {
         MarkdownCommandParser.startProvider(host).forEach(runner::run);
     }
 
+    /** Attaches a host to its own LAN 192.168.7.0/24, in which 192.168.7.9 and 203.0.113.10 respond. */
+    public void addLan(String host) {
+        runner.run(MarkdownCommandParser.addLan(host));
+    }
+
+    /** Writes a workload's JWT to a file, and its issuer's keys to {@code jwks.json}. */
+    public void writeJwt(String host, String file, String issuer, String audience, String subject) {
+        runner.run(MarkdownCommandParser.writeJwt(String.join(" ", host, file, issuer, audience, subject)));
+    }
+
     /** Runs a command that must succeed, and returns its output. A manager or agent keeps running. */
     public String run(String line) {
         return run(line, true);

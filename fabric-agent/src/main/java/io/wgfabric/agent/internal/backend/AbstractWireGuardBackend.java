@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.routing.LinkMonitor;
 import io.wgfabric.agent.internal.routing.LinkStateCache;
 import io.wgfabric.agent.internal.routing.PolicyRoutingRules;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
@@ -70,7 +71,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         this.iproute = iproute;
         monitor = new LinkMonitor(runner, this.names);
         cache = new LinkStateCache(iproute, monitor, this.names);
-        rules = new PolicyRoutingRules(runner, List.copyOf(WireGuardBackendFactory.allInterfaces(names.main())));
+        rules = new PolicyRoutingRules(runner, List.copyOf(new HostResources(names.main()).wireGuardInterfaces()));
         this.ownKeys = new HashSet<>(ownKeys);
     }
 

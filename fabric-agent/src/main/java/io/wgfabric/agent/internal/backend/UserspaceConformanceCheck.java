@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.backend;
 
 import io.wgfabric.agent.internal.routing.Iproute2Client;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.PeerConfig;
@@ -13,7 +14,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -38,7 +38,7 @@ final class UserspaceConformanceCheck {
 
     /** The names of the temporary interfaces are fixed, so the next check removes them if this process is killed. */
     UserspaceConformanceCheck(String interfaceName, ProcessRunner runner, String implementation) {
-        names = InterfaceNames.of(String.format(Locale.ROOT, "wgc%08x-0", interfaceName.hashCode()));
+        names = InterfaceNames.of(new HostResources(interfaceName).conformanceInterface());
         iproute = new Iproute2Client(runner);
         backend = new UserspaceWireGuardBackend(names, Set.of(), runner, iproute, implementation);
     }

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.backend;
 
 import io.wgfabric.agent.internal.routing.Iproute2Client;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.api.net.PublicKey;
@@ -17,7 +18,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /** Opens the WireGuard backend for this host. Prefers the kernel module to a userspace implementation. */
@@ -136,34 +136,16 @@ public final class WireGuardBackendFactory {
         }
     }
 
-    /** Returns the names of the node's two WireGuard interfaces: the main one and the spare for key rotation. */
-    public static Set<String> interfaceNames(String interfaceName) {
-        InterfaceNames names = InterfaceNames.of(interfaceName);
-        return Set.of(names.main(), names.spare());
-    }
-
-    /** Returns the name of the interface on which a gateway serves devices (WireGuard clients without an agent). */
-    public static String deviceInterface(String interfaceName) {
-        // Leave room for a spare interface name, although the device interface never has a spare.
-        return interfaceName.substring(0, Math.min(interfaceName.length(), 13)) + "d";
-    }
-
-    /**
-     * Returns the names of all WireGuard interfaces of a node. They are the main interface, the spare for key rotation,
-     * and the interface for agentless clients.
-     */
-    public static Set<String> allInterfaces(String interfaceName) {
-        Set<String> names = new TreeSet<>(interfaceNames(interfaceName));
-        names.add(deviceInterface(interfaceName));
-        return names;
-    }
-
     /**
      * Opens the WireGuard backend that serves clients without an agent, such as phones. {@code interfaceName} is the
      * name of this node's main interface.
      */
     public static WireGuardBackend openForDevices(String interfaceName, Set<PublicKey> ownKeys) {
-        return open(deviceInterface(interfaceName), ownKeys, List.of(), selectImplementation(() -> true));
+        return open(
+                new HostResources(interfaceName).deviceInterface(),
+                ownKeys,
+                List.of(),
+                selectImplementation(() -> true));
     }
 
     /** Opens a backend that runs every command with a prefix such as {@code ip netns exec NAME}. */
@@ -186,7 +168,7 @@ public final class WireGuardBackendFactory {
     }
 
     private static boolean hasSecondaryAddress(String interfaceName) {
-        Set<String> overlayInterfaces = allInterfaces(interfaceName);
+        Set<String> overlayInterfaces = new HostResources(interfaceName).wireGuardInterfaces();
         try {
             return NetworkInterface.networkInterfaces()
                     .filter(link -> !overlayInterfaces.contains(link.getName()))
@@ -201,7 +183,7 @@ public final class WireGuardBackendFactory {
 
     private static boolean hasIpv6(String interfaceName) {
         try {
-            return hasIpv6(Files.readAllLines(PROC_IF_INET6), allInterfaces(interfaceName));
+            return hasIpv6(Files.readAllLines(PROC_IF_INET6), new HostResources(interfaceName).wireGuardInterfaces());
         } catch (IOException e) {
             return false;
         }

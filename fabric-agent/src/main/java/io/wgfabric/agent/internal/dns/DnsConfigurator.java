@@ -2,9 +2,9 @@ package io.wgfabric.agent.internal.dns;
 
 import static io.wgfabric.agent.internal.dns.HostResolverConfig.DNS_PORT;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.DnsRedirectRules;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.internal.wireguard.RouteConfig.ExitDns;
 import io.wgfabric.api.devices.GatewaySettings;
@@ -202,7 +202,7 @@ public final class DnsConfigurator {
     private List<Address> prepareSharedAddresses(Netmap netmap, Netmap.Member self) throws IOException {
         GatewaySettings gateways = netmap.gateways();
         NetworkInterface link = self.isGateway()
-                ? NetworkInterface.getByName(WireGuardBackendFactory.deviceInterface(interfaceName))
+                ? NetworkInterface.getByName(new HostResources(interfaceName).deviceInterface())
                 : null;
         if (gateways == null || link == null) {
             return List.of();

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.dns;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.PrivilegedHelper;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Endpoint;
@@ -80,7 +81,7 @@ enum SystemDnsService {
             }
             case RESOLVCONF -> {
                 String entry = "nameserver " + server.address() + "\nsearch " + domains.get(0) + "\n";
-                run(entry, "resolvconf -a " + resolvconfEntry(interfaceName));
+                run(entry, "resolvconf -a " + new HostResources(interfaceName).resolvconfRecord());
             }
             case NONE -> {}
         }
@@ -91,21 +92,13 @@ enum SystemDnsService {
         switch (this) {
             case RESOLVED -> tryRun("", "resolvectl revert " + interfaceName);
             case NETWORK_MANAGER -> configureDnsmasq(interfaceName, "");
-            case RESOLVCONF -> tryRun("", "resolvconf -d " + resolvconfEntry(interfaceName));
+            case RESOLVCONF -> tryRun("", "resolvconf -d " + new HostResources(interfaceName).resolvconfRecord());
             case NONE -> {}
         }
     }
 
-    /**
-     * Returns the resolvconf record name for an interface. Both Debian's resolvconf and openresolv sort this name
-     * before physical interfaces.
-     */
-    private static String resolvconfEntry(String interfaceName) {
-        return "tun0." + interfaceName;
-    }
-
     private static void configureDnsmasq(String interfaceName, String config) {
-        Path file = Path.of("/etc/NetworkManager/dnsmasq.d", "wgfabric-" + interfaceName + ".conf");
+        Path file = new HostResources(interfaceName).dnsmasqFile();
         try {
             if (config.isEmpty() && !Files.exists(file)) {
                 return;

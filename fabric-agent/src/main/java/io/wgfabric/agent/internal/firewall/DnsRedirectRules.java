@@ -1,6 +1,8 @@
 package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -14,7 +16,6 @@ import java.util.stream.Stream;
  * arrives, so it takes precedence from the moment that it listens. Not thread-safe.
  */
 public final class DnsRedirectRules {
-    private static final String TABLE_PREFIX = "wgfabric_dns_";
     private static final String QUERY = "meta l4proto { tcp, udp } th dport 53";
 
     /** Matches if any socket would receive the packet. */
@@ -42,7 +43,7 @@ public final class DnsRedirectRules {
 
     public DnsRedirectRules(NftablesFirewall firewall, String interfaceName) {
         this.firewall = firewall;
-        table = TABLE_PREFIX + interfaceName;
+        table = new HostResources(interfaceName).table(Table.DNS_REDIRECT);
     }
 
     /** Installs the rules, or restores them if another program has removed them. Returns false if that fails. */

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.PrivilegedHelper;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
@@ -36,7 +37,7 @@ public final class FirewallAllowRules {
     private static final String TAILSCALE_CHAIN = "ts-input";
     private static final String FIREWALL_CMD = "firewall-cmd";
     private static final String TRUSTED_ZONE = "--zone=trusted";
-    private static final String RULE_MARKER = "-m comment --comment wgfabric";
+    private static final String RULE_MARKER = "-m comment --comment " + HostResources.MARKER;
     private static final long RECHECK_INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
     private final Set<String> interfaces;

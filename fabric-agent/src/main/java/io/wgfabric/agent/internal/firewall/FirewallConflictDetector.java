@@ -1,13 +1,15 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
  */
 public final class FirewallConflictDetector {
     private static final Pattern TABLE = Pattern.compile("table (\\S+) (\\S+) \\{");
-    private static final Pattern AGENT_TABLE = Pattern.compile("table \\w+ wgfabric_[\\w.-]+");
+    private static final Pattern LISTED_TABLE = Pattern.compile("table \\w+ ([\\w.-]+)");
     private static final Pattern CHAIN = Pattern.compile("\\s*chain (\\S+) \\{");
     private static final Pattern DROP_POLICY = Pattern.compile("\\s*type filter hook (input|forward) .*policy drop;.*");
 
@@ -101,19 +103,12 @@ public final class FirewallConflictDetector {
         if (!NftablesFirewall.isInstalled()) {
             return Optional.empty();
         }
-        List<String> tables = new ArrayList<>(runner.run("nft", "list", "tables")
-                .text()
-                .lines()
-                .filter(AGENT_TABLE.asMatchPredicate())
-                .toList());
-        Consumer<String> skipTablesOf = name -> tables.removeIf(table -> (table + "_").contains("_" + name + "_"));
-        interfaces.forEach(skipTablesOf);
+        String listing = runner.run("nft", "list", "tables").text();
+        List<String> tables = tablesOfOtherNodes(listing, interfaces);
         if (!tables.isEmpty()) {
-            runner.run("ip", "-brief", "link")
-                    .text()
-                    .lines()
-                    .map(line -> line.split(" ", 2)[0])
-                    .forEach(skipTablesOf);
+            Set<String> existing = new TreeSet<>(interfaces);
+            runner.run("ip", "-brief", "link").text().lines().forEach(line -> existing.add(line.split(" ", 2)[0]));
+            tables = tablesOfOtherNodes(listing, existing);
         }
         return tables.isEmpty()
                 ? Optional.empty()
@@ -121,6 +116,27 @@ public final class FirewallConflictDetector {
                         Hook.INPUT,
                         "the nftables tables of a node that no longer runs on this host can block overlay traffic",
                         "nft 'delete " + String.join("; delete ", tables) + "'"));
+    }
+
+    /**
+     * Returns the lines of {@code nft list tables} that name an agent's table, except those of the nodes with these main
+     * interfaces. It also omits a table that has a copy, which proves that its agent is running.
+     */
+    static List<String> tablesOfOtherNodes(String listing, Set<String> interfaces) {
+        Map<String, String> lines = new TreeMap<>();
+        listing.lines()
+                .map(LISTED_TABLE::matcher)
+                .filter(line -> line.matches() && HostResources.isAgentTable(line.group(1)))
+                .forEach(line -> lines.put(line.group(1), line.group()));
+        for (String name : List.copyOf(lines.keySet())) {
+            String original = NftablesFlushProtection.originalOf(name);
+            if (!original.equals(name)) {
+                lines.remove(name);
+                lines.remove(original);
+            }
+        }
+        interfaces.forEach(name -> lines.keySet().removeAll(new HostResources(name).tables()));
+        return List.copyOf(lines.values());
     }
 
     /** Finds the iptables chains that drop overlay traffic. The listing is the output of {@code iptables -S}. */
@@ -174,7 +190,9 @@ public final class FirewallConflictDetector {
                 table = tableMatcher.group(2);
             } else if (chainMatcher.matches()) {
                 chain = chainMatcher.group(1);
-            } else if (policyMatcher.matches() && !table.startsWith("wgfabric") && !isIptablesChain(table, chain)) {
+            } else if (policyMatcher.matches()
+                    && !HostResources.isAgentTable(table)
+                    && !isIptablesChain(table, chain)) {
                 chains.add(new DropChain(
                         family, table, chain, policyMatcher.group(1).equals("input") ? Hook.INPUT : Hook.FORWARD));
             }

@@ -1,5 +1,7 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.SystemEventMonitor;
 import io.wgfabric.api.net.Address;
@@ -24,10 +26,6 @@ import java.util.stream.Stream;
  * This requires the egress hook of Linux 5.16.
  */
 public final class FirstPacketQueue {
-    private static final String TABLE_PREFIX = "wgfabric_queue_";
-
-    /** Leaves room for a suffix in an interface name of 15 characters. */
-    private static final int MAX_BASE_NAME = 12;
 
     /** The mark of a packet that has left the queue. WireGuard clears it. */
     private static final String RELEASED = "0x77676671";
@@ -56,11 +54,11 @@ public final class FirstPacketQueue {
 
     public FirstPacketQueue(NftablesFirewall firewall, String interfaceName) {
         this.firewall = firewall;
-        table = TABLE_PREFIX + interfaceName;
+        var resources = new HostResources(interfaceName);
+        table = resources.table(Table.FIRST_PACKET_QUEUE);
         wireGuard = interfaceName;
-        String base = interfaceName.substring(Math.max(0, interfaceName.length() - MAX_BASE_NAME));
-        entrance = base + "-q0";
-        exit = base + "-q1";
+        entrance = resources.queueEntrance();
+        exit = resources.queueExit();
         monitor = new SystemEventMonitor(runner, "ip monitor neigh dev " + entrance, this::onEvent);
     }
 

@@ -3,9 +3,9 @@ package io.wgfabric.agent.internal.firewall;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.family;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.header;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
 import io.wgfabric.agent.internal.flows.FlowRecorder;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
@@ -170,7 +170,8 @@ final class FlowRulesRenderer {
     }
 
     private static void addHooks(NftablesTable table, String interfaceName, PacketFilter.Config config) {
-        String overlay = NftablesTable.set(NftablesTable.quoted(WireGuardBackendFactory.allInterfaces(interfaceName)));
+        String overlay =
+                NftablesTable.set(NftablesTable.quoted(new HostResources(interfaceName).wireGuardInterfaces()));
         // The hooks see all packets of the host, so the cheapest condition comes first.
         String request = "ct direction original ";
         String inbound = "goto " + Point.INBOUND.chain();

@@ -6,6 +6,8 @@ import static io.wgfabric.agent.internal.firewall.NftablesTable.quoted;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.set;
 
 import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
@@ -30,9 +32,9 @@ import java.util.stream.Stream;
  */
 public final class ForwardingConfigurator {
     private static final Logger LOGGER = System.getLogger(ForwardingConfigurator.class.getName());
-    private static final String TABLE = "wgfabric";
 
     private final Set<String> interfaces;
+    private final String tableName;
     private final Path sysctlRoot;
     private final NftablesFirewall firewall;
     private final StateStore store;
@@ -115,14 +117,15 @@ public final class ForwardingConfigurator {
         }
     }
 
-    public ForwardingConfigurator(Set<String> interfaces, StateStore store, NftablesFirewall firewall) {
-        this(interfaces, store, Path.of("/proc/sys/net"), firewall);
+    public ForwardingConfigurator(HostResources resources, StateStore store, NftablesFirewall firewall) {
+        this(resources, store, Path.of("/proc/sys/net"), firewall);
     }
 
-    ForwardingConfigurator(Set<String> interfaces, StateStore store, Path sysctlRoot, NftablesFirewall firewall) {
+    ForwardingConfigurator(HostResources resources, StateStore store, Path sysctlRoot, NftablesFirewall firewall) {
         this.store = store;
         this.firewall = firewall;
-        this.interfaces = new TreeSet<>(interfaces);
+        interfaces = resources.wireGuardInterfaces();
+        tableName = resources.table(Table.FORWARDING);
         this.sysctlRoot = sysctlRoot;
     }
 
@@ -149,7 +152,7 @@ public final class ForwardingConfigurator {
                 store.save(state);
             }
             if (config.isEmpty()) {
-                deleteOwnRules();
+                firewall.delete(tableName);
                 cleanedUp = true;
             } else {
                 enable(config, owned);
@@ -185,7 +188,7 @@ public final class ForwardingConfigurator {
     }
 
     private void enable(Config config, Map<Boolean, Set<String>> owned) throws IOException {
-        String error = firewall.apply(TABLE, renderRules(owned));
+        String error = firewall.apply(tableName, renderRules(owned));
         if (!error.isEmpty()) {
             warn("Subnet routes are disabled, and so is forwarding IPv6 as a hub before Linux 6.17: " + error);
         }
@@ -195,14 +198,6 @@ public final class ForwardingConfigurator {
                     new ForwardingSysctls(sysctlRoot, entry.getKey()).enable(name);
                 }
             }
-        }
-    }
-
-    /** Deletes the nftables table unless it belongs to another node on this host. */
-    private void deleteOwnRules() {
-        String rules = firewall.list("table inet " + TABLE);
-        if (quoted(interfaces).stream().anyMatch(rules::contains)) {
-            firewall.delete(TABLE);
         }
     }
 

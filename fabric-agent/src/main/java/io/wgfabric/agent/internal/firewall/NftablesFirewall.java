@@ -1,5 +1,7 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.SystemEventMonitor;
 import java.lang.System.Logger;
@@ -268,6 +270,13 @@ public final class NftablesFirewall {
         }
         if (isInstalled()) {
             runner.run(NFT, "delete", "table", family, table);
+        }
+    }
+
+    /** Deletes every table that a node can have, whichever process has created it. */
+    public void deleteAll(HostResources resources) {
+        for (Table table : Table.values()) {
+            delete(table.family(), resources.table(table));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NftablesFlushProtection {
     private static final Logger LOGGER = System.getLogger(NftablesFlushProtection.class.getName());
-    private static final String COPY_SUFFIX = "_held";
+    private static final String COPY_SUFFIX = HostResources.TABLE_COPY_SUFFIX;
     private static final String FLAGS = "flags owner;";
     private static final Pattern PRIORITY = Pattern.compile(" priority (-?\\d+)");
 

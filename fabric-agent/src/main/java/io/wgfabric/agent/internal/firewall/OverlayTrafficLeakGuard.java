@@ -3,13 +3,13 @@ package io.wgfabric.agent.internal.firewall;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.anyOf;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.quoted;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.net.Prefix;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * installed. Not thread-safe.
  */
 public final class OverlayTrafficLeakGuard {
-    private static final String TABLE_PREFIX = "wgfabric_out_";
 
     private final NftablesFirewall firewall;
     private final Set<String> interfaces;
@@ -31,10 +30,8 @@ public final class OverlayTrafficLeakGuard {
     /** @param interfaceName the name of the main interface, or null if the node has none */
     public OverlayTrafficLeakGuard(NftablesFirewall firewall, @Nullable String interfaceName) {
         this.firewall = firewall;
-        interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
-        table = interfaceName == null
-                ? TABLE_PREFIX
-                : TABLE_PREFIX + String.join("_", new TreeSet<>(WireGuardBackendFactory.interfaceNames(interfaceName)));
+        interfaces = interfaceName == null ? Set.of() : new HostResources(interfaceName).wireGuardInterfaces();
+        table = interfaceName == null ? "" : new HostResources(interfaceName).table(Table.LEAK_GUARD);
     }
 
     /** Installs the nftables rules against overlay traffic leaks. Removes them once the node has left the cluster. */

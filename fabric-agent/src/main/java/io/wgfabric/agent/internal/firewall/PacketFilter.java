@@ -1,6 +1,8 @@
 package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.agent.internal.flows.FlowRecorder;
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
@@ -17,12 +19,8 @@ import org.jspecify.annotations.Nullable;
  * connections. Not thread-safe, except {@link #drops}.
  */
 public final class PacketFilter {
-    /** The prefix of the nftables table name. The interface name is appended because a host may run several nodes. */
-    private static final String TABLE_PREFIX = "wgfabric_";
 
-    private final NftablesFirewall firewall;
     private final String interfaceName;
-    private final String table;
     private final DropStatistics drops;
     private final NftablesFlowRecorder flows;
 
@@ -86,9 +84,8 @@ public final class PacketFilter {
 
     /** @param interfaceName the name of the node's main interface */
     public PacketFilter(NftablesFirewall firewall, String interfaceName) {
-        this.firewall = firewall;
         this.interfaceName = interfaceName;
-        table = TABLE_PREFIX + interfaceName;
+        String table = new HostResources(interfaceName).table(Table.PACKET_FILTER);
         drops = new DropStatistics(firewall, table);
         flows = new NftablesFlowRecorder(firewall, interfaceName, table);
     }
@@ -113,10 +110,6 @@ public final class PacketFilter {
             }
             return NftablesFirewall.LOAD_ERROR_PREFIX + e.getMessage();
         }
-    }
-
-    public void remove() {
-        firewall.delete(table);
     }
 
     public DropStatistics drops() {

@@ -6,9 +6,9 @@ import static io.wgfabric.agent.internal.firewall.NftablesTable.set;
 import static io.wgfabric.agent.internal.firewall.PolicyChainRenderer.Direction.REPLY;
 import static io.wgfabric.agent.internal.firewall.PolicyChainRenderer.Direction.REQUEST;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Match;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
 import java.util.Comparator;
@@ -64,8 +64,8 @@ public final class PacketFilterRenderer {
     private PacketFilterRenderer(String interfaceName, PacketFilter.Config config, HostInterfaces host) {
         this.config = config;
         this.host = host;
-        overlay = set(quoted(WireGuardBackendFactory.allInterfaces(interfaceName)));
-        deviceInterface = '"' + WireGuardBackendFactory.deviceInterface(interfaceName) + '"';
+        overlay = set(quoted(new HostResources(interfaceName).wireGuardInterfaces()));
+        deviceInterface = '"' + new HostResources(interfaceName).deviceInterface() + '"';
         local = Stream.concat(config.ownAddresses().stream(), config.forwarding().sites().stream())
                 .toList();
     }

@@ -1,5 +1,7 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +14,6 @@ import java.util.stream.Stream;
  * the agent's. Connection tracking and the host's firewall see only WireGuard's port. Not thread-safe.
  */
 public final class PortSharingRules {
-    private static final String TABLE_PREFIX = "wgfabric_ports_";
 
     /** The second to fourth payload bytes are zero in every WireGuard message (WireGuard paper, section 5.4). */
     private static final String NOT_WIREGUARD = "@th,72,24 != 0";
@@ -34,7 +35,7 @@ public final class PortSharingRules {
 
     public PortSharingRules(NftablesFirewall firewall, String interfaceName) {
         this.firewall = firewall;
-        table = TABLE_PREFIX + interfaceName;
+        table = new HostResources(interfaceName).table(Table.PORT_SHARING);
     }
 
     /**
@@ -44,10 +45,6 @@ public final class PortSharingRules {
      */
     public String apply(SharedPorts ports) {
         return firewall.apply(table, inUserNamespace ? renderWithNat(ports) : render(ports));
-    }
-
-    public void remove() {
-        firewall.delete(table);
     }
 
     private static NftablesRuleset render(SharedPorts ports) {

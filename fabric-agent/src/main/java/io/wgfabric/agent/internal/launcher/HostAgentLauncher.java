@@ -6,6 +6,7 @@ import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
@@ -29,7 +30,7 @@ public final class HostAgentLauncher implements AgentLauncher {
     @Override
     public void requireUsable(String interfaceName, List<Prefix> pools) {
         LocalSubnets.requireNoOverlap(
-                pools, LocalSubnets.attached(), WireGuardBackendFactory.interfaceNames(interfaceName));
+                pools, LocalSubnets.attached(), new HostResources(interfaceName).meshInterfaces());
         requireWireGuard(interfaceName);
     }
 

@@ -12,6 +12,7 @@ import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -218,8 +219,8 @@ public record LocalNodeStatus(
         boolean forwards = self != null
                 && !DesiredTunnelStateFactory.forwarding(netmap, self).isEmpty();
         Set<String> interfaces = self != null && self.isGateway()
-                ? WireGuardBackendFactory.allInterfaces(name)
-                : WireGuardBackendFactory.interfaceNames(name);
+                ? new HostResources(name).wireGuardInterfaces()
+                : new HostResources(name).meshInterfaces();
         return FirewallConflictDetector.find(interfaces).stream()
                 .filter(conflict -> forwards || conflict.hook() == FirewallConflictDetector.Hook.INPUT)
                 .toList();
@@ -227,7 +228,8 @@ public record LocalNodeStatus(
 
     public static List<String> warnings(
             Netmap netmap, String interfaceName, List<LocalSubnets.AttachedAddress> addresses) {
-        return LocalSubnets.conflicts(netmap, addresses, WireGuardBackendFactory.allInterfaces(interfaceName)).stream()
+        return LocalSubnets.conflicts(netmap, addresses, new HostResources(interfaceName).wireGuardInterfaces())
+                .stream()
                 .map(LocalSubnets.PoolOverlap::text)
                 .toList();
     }

@@ -8,11 +8,9 @@ import io.wgfabric.agent.internal.firewall.FirstPacketQueue;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.firewall.HostInterfaces;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
-import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
-import io.wgfabric.agent.internal.firewall.PacketFilter;
-import io.wgfabric.agent.internal.firewall.PortSharingRules;
 import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.api.ProblemType;
@@ -102,17 +100,15 @@ public final class ClusterLeaveClient {
             Set<Integer> ports = new TreeSet<>(publishedPorts(store, identity));
             ports.addAll(new AgentlessDeviceGateway(store, identity, InstantSource.system()).tearDown());
             NftablesFirewall firewall = new NftablesFirewall();
-            Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
-            new ForwardingConfigurator(interfaces, new HostSettingsStore(store).forwarding(), firewall)
+            var resources = new HostResources(interfaceName);
+            Set<String> interfaces = resources.wireGuardInterfaces();
+            new ForwardingConfigurator(resources, new HostSettingsStore(store).forwarding(), firewall)
                     .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
-            new PacketFilter(firewall, interfaceName).remove();
-            new PortSharingRules(firewall, interfaceName).remove();
             new FirstPacketQueue(firewall, interfaceName).remove();
             new DnsConfigurator(store.identity(), List.of(), firewall).clear();
             new FirewallAllowRules(interfaces).apply(List.of(), false);
-            RouteConfig noRoutes = RouteConfig.empty(ports);
-            tunnel.applyRouting(noRoutes);
-            new OverlayTrafficLeakGuard(firewall, interfaceName).apply(noRoutes);
+            tunnel.applyRouting(RouteConfig.empty(ports));
+            firewall.deleteAll(resources);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.reconcile;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.DropReason;
@@ -21,6 +20,7 @@ import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.PortReservations;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
@@ -52,7 +52,8 @@ public final class HostConfigurator implements HostNetwork {
     private final NftablesFirewall firewall = new NftablesFirewall();
     private final PortReservations reservations = new PortReservations();
     private final OverlayTrafficLeakGuard leakGuard;
-    private final ForwardingConfigurator forwarding;
+    private final Optional<HostResources> resources;
+    private final Optional<ForwardingConfigurator> forwarding;
     private final @Nullable PacketFilter filter;
     private final @Nullable PortSharingRules portSharing;
     private final Optional<FirstPacketQueue> packetQueue;
@@ -83,15 +84,16 @@ public final class HostConfigurator implements HostNetwork {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();
-        interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
+        resources = Optional.ofNullable(interfaceName).map(HostResources::new);
+        interfaces = resources.map(HostResources::wireGuardInterfaces).orElse(Set.of());
         leakGuard = new OverlayTrafficLeakGuard(firewall, interfaceName);
-        forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
+        forwarding = resources.map(own -> new ForwardingConfigurator(own, settings.forwarding(), firewall));
         dns = new DnsConfigurator(identity, preferredManagers, firewall);
         filter = interfaceName == null ? null : new PacketFilter(firewall, interfaceName);
         portSharing = interfaceName == null ? null : new PortSharingRules(firewall, interfaceName);
         packetQueue = Optional.ofNullable(interfaceName).map(name -> new FirstPacketQueue(firewall, name));
         meshExceptions = new FirewallAllowRules(
-                interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
+                resources.map(HostResources::meshInterfaces).orElse(Set.of()));
         gatewayExceptions = new FirewallAllowRules(interfaces);
     }
 
@@ -189,7 +191,7 @@ public final class HostConfigurator implements HostNetwork {
     @Override
     public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
         ForwardingConfigurator.Config config = filterConfig(netmap, self).forwarding();
-        forwarding.apply(config, host);
+        forwarding.ifPresent(configurator -> configurator.apply(config, host));
         dns.reconcile(
                 netmap,
                 self,
@@ -211,17 +213,12 @@ public final class HostConfigurator implements HostNetwork {
 
     @Override
     public void clear() {
-        forwarding.apply(ForwardingConfigurator.Config.NONE, host);
-        if (filter != null) {
-            filter.remove();
-        }
-        if (portSharing != null) {
-            portSharing.remove();
-        }
+        forwarding.ifPresent(configurator -> configurator.apply(ForwardingConfigurator.Config.NONE, host));
         reservations.releaseAll();
         packetQueue.ifPresent(FirstPacketQueue::remove);
         dns.clear();
         gatewayExceptions.apply(List.of(), false);
+        resources.ifPresent(firewall::deleteAll);
     }
 
     @Override

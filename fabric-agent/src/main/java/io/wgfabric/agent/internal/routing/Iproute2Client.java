@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.routing;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -260,7 +261,7 @@ public final class Iproute2Client {
     }
 
     private static int table(boolean defaultRoute) {
-        return defaultRoute ? PolicyRoutingRules.EXIT_TABLE : PolicyRoutingRules.OVERLAY_TABLE;
+        return defaultRoute ? HostResources.EXIT_ROUTING_TABLE : HostResources.OVERLAY_ROUTING_TABLE;
     }
 
     private static boolean isMissing(ProcessRunner.Result result) {

@@ -1,5 +1,9 @@
 package io.wgfabric.agent.internal.routing;
 
+import static io.wgfabric.agent.internal.system.HostResources.EXIT_ROUTING_TABLE;
+import static io.wgfabric.agent.internal.system.HostResources.OVERLAY_ROUTING_TABLE;
+
+import io.wgfabric.agent.internal.system.HostResources.RulePriority;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.internal.net.AddressRanges;
@@ -53,40 +57,19 @@ import java.util.stream.Stream;
  * it and removed after it. Not thread-safe.
  */
 public final class PolicyRoutingRules {
-    /** The routing table for overlay prefixes. It avoids wg-quick's tables (from 51820) and Tailscale's (52). */
-    static final int OVERLAY_TABLE = 5181;
-
-    /** The routing table for default routes through an exit node. */
-    static final int EXIT_TABLE = 5182;
-
-    /** The priority of the routing rule for WireGuard's own packets. Precedes strongSwan (220) and Tailscale (5210). */
-    private static final int PREF_WIREGUARD_BYPASS = 181;
-
-    private static final int PREF_OVERLAY_SOURCE = 182;
-    private static final int PREF_HOST_BYPASS = 183;
-    private static final int PREF_LOCAL_ROUTES = 184;
-    private static final int PREF_OVERLAY_LOOKUP = 185;
-    private static final int PREF_OVERLAY_END = 189;
+    private static final int PREF_WIREGUARD_BYPASS = RulePriority.WIREGUARD_BYPASS.number();
+    private static final int PREF_OVERLAY_SOURCE = RulePriority.OVERLAY_SOURCE.number();
+    private static final int PREF_HOST_BYPASS = RulePriority.HOST_BYPASS.number();
+    private static final int PREF_LOCAL_ROUTES = RulePriority.LOCAL_ROUTES.number();
+    private static final int PREF_OVERLAY_LOOKUP = RulePriority.OVERLAY_LOOKUP.number();
+    private static final int PREF_OVERLAY_END = RulePriority.OVERLAY_END.number();
+    private static final int PREF_EXIT_BYPASS = RulePriority.EXIT_BYPASS.number();
+    private static final int PREF_EXIT_LOCAL_ROUTES = RulePriority.EXIT_LOCAL_ROUTES.number();
+    private static final int PREF_EXIT_LOOKUP = RulePriority.EXIT_LOOKUP.number();
+    private static final int PREF_EXIT_END = RulePriority.EXIT_END.number();
 
     /** The priority of the kernel's rule for the main table. */
     private static final int PREF_MAIN = 32766;
-
-    private static final int PREF_EXIT_BYPASS = 5180;
-    private static final int PREF_EXIT_LOCAL_ROUTES = 5181;
-    private static final int PREF_EXIT_LOOKUP = 5182;
-    private static final int PREF_EXIT_END = 5183;
-
-    private static final Set<Integer> OWN_PRIORITIES = Set.of(
-            PREF_WIREGUARD_BYPASS,
-            PREF_OVERLAY_SOURCE,
-            PREF_HOST_BYPASS,
-            PREF_LOCAL_ROUTES,
-            PREF_OVERLAY_LOOKUP,
-            PREF_OVERLAY_END,
-            PREF_EXIT_BYPASS,
-            PREF_EXIT_LOCAL_ROUTES,
-            PREF_EXIT_LOOKUP,
-            PREF_EXIT_END);
 
     /** The {@code ip route} options for an unreachable route. The high metric lets WireGuard routes win. */
     private static final String UNREACHABLE_SUFFIX = " metric 20000 proto kernel table ";
@@ -148,7 +131,7 @@ public final class PolicyRoutingRules {
                 Matcher gateway = ON_LINK_GATEWAY.matcher(line);
                 if (rule.matches()) {
                     Rule parsed = new Rule(Integer.parseInt(rule.group(1)), normalize(rule.group(2)));
-                    if (OWN_PRIORITIES.contains(parsed.priority())) {
+                    if (RulePriority.includes(parsed.priority())) {
                         rules.add(parsed);
                     } else if (parsed.priority() > 0) {
                         foreignRules.add(parsed);
@@ -233,8 +216,8 @@ public final class PolicyRoutingRules {
     }
 
     private RoutingState show(RouteConfig config, boolean v4) {
-        List<String> queries = new ArrayList<>(
-                List.of("rule show", "route show table " + OVERLAY_TABLE, "route show table " + EXIT_TABLE));
+        List<String> queries = new ArrayList<>(List.of(
+                "rule show", "route show table " + OVERLAY_ROUTING_TABLE, "route show table " + EXIT_ROUTING_TABLE));
         if (config.useExitNode() && v4) {
             queries.add("route show default");
         }
@@ -306,7 +289,8 @@ public final class PolicyRoutingRules {
     }
 
     private static String unreachableRoute(Prefix network) {
-        return "unreachable " + network + UNREACHABLE_SUFFIX + (network.length() == 0 ? EXIT_TABLE : OVERLAY_TABLE);
+        return "unreachable " + network + UNREACHABLE_SUFFIX
+                + (network.length() == 0 ? EXIT_ROUTING_TABLE : OVERLAY_ROUTING_TABLE);
     }
 
     private static Set<Prefix> unreachablePrefixes(RouteConfig config, boolean v4) {
@@ -339,7 +323,7 @@ public final class PolicyRoutingRules {
                     .forEach(range -> rules.add(bypass(range, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END)));
             for (Address address : config.addresses()) {
                 if (address.isV4() == v4) {
-                    rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_TABLE));
+                    rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_ROUTING_TABLE));
                 }
             }
             String bypass = " goto " + PREF_OVERLAY_END;
@@ -360,7 +344,7 @@ public final class PolicyRoutingRules {
                     rules.add(new Rule(PREF_LOCAL_ROUTES, match + " lookup main suppress_prefixlength 0"));
                 }
             }
-            rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_TABLE));
+            rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_ROUTING_TABLE));
         }
         if (config.useExitNode()) {
             rules.add(new Rule(PREF_EXIT_END, "from all nop"));
@@ -384,7 +368,7 @@ public final class PolicyRoutingRules {
                 rules.add(new Rule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));
             }
             rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all lookup main suppress_prefixlength 0"));
-            rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_TABLE));
+            rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_ROUTING_TABLE));
         }
         return rules;
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.internal.underlay;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -54,7 +54,7 @@ public final class ImportedServerDetector {
         if (gateways == null || netmap.importedPools().isEmpty()) {
             return Optional.empty();
         }
-        Set<String> overlay = WireGuardBackendFactory.allInterfaces(interfaceName);
+        Set<String> overlay = new HostResources(interfaceName).wireGuardInterfaces();
         return gateways.addresses().stream()
                 .flatMap(ImportedServerDetector::interfacesWith)
                 .filter(name -> !overlay.contains(name))

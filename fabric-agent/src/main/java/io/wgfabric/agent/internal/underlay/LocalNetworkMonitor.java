@@ -1,6 +1,6 @@
 package io.wgfabric.agent.internal.underlay;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
@@ -61,7 +61,7 @@ public final class LocalNetworkMonitor {
         if (interfaceName == null) {
             return;
         }
-        Set<String> overlayInterfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
+        Set<String> overlayInterfaces = new HostResources(interfaceName).wireGuardInterfaces();
         List<LocalSubnets.AttachedAddress> addresses = LocalSubnets.attached();
         attached = LocalSubnets.networks(addresses, overlayInterfaces);
         physicalNetworks = LocalSubnets.physicalNetworks(addresses, overlayInterfaces);
@@ -79,7 +79,7 @@ public final class LocalNetworkMonitor {
 
     /** Returns whether the overlay interfaces of this host cannot have IPv6 addresses. */
     public static boolean isIpv6Disabled(String interfaceName) {
-        return LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
+        return LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, new HostResources(interfaceName).wireGuardInterfaces());
     }
 
     /** Like {@link #restrictToSupported}, but assumes that the host's setting has not changed since that call. */
@@ -103,7 +103,7 @@ public final class LocalNetworkMonitor {
     /** Returns the current addresses of this host, except those on the overlay and on container networks. */
     public Set<Address> addresses() {
         Set<String> overlayInterfaces =
-                interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
+                interfaceName == null ? Set.of() : new HostResources(interfaceName).wireGuardInterfaces();
         return LocalSubnets.attached().stream()
                 .filter(entry -> !overlayInterfaces.contains(entry.interfaceName())
                         && !InterfaceClassifier.isContainerNetwork(entry.interfaceName()))

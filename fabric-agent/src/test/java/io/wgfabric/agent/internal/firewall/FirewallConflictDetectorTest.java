@@ -6,14 +6,29 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector.Conflict;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector.Hook;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FirewallConflictDetectorTest {
     private static final String FORWARD_DROP = "-P INPUT ACCEPT\n-P FORWARD DROP\n-P OUTPUT ACCEPT\n";
+
+    @Test
+    void tablesOfThisNodeAndOfRunningAgentsAreNoLeftovers() {
+        String listing = Stream.concat(new HostResources("wgf0").tables().stream(), Stream.of("wgfabric_other0"))
+                .flatMap(table -> Stream.of(table, table + HostResources.TABLE_COPY_SUFFIX))
+                .map(table -> "table inet " + table + "\n")
+                .collect(Collectors.joining("", "table ip filter\n", "table netdev wgfabric_queue_old0\n"));
+
+        assertEquals(
+                List.of("table netdev wgfabric_queue_old0"),
+                FirewallConflictDetector.tablesOfOtherNodes(listing, Set.of("wgf0")));
+    }
 
     private static List<String> fixCommands(String program, String listing) {
         return FirewallConflictDetector.findInIptables(program, listing, Set.of("wgf0", "wgf1")).stream()
@@ -61,7 +76,7 @@ class FirewallConflictDetectorTest {
     void reportsOnlyTablesOfOtherNodesWithoutInterface() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             WireGuardTestbed.Node node = testbed.add("n");
-            for (String table : List.of("wgf0", "ports_lo", "out_wgf01_wgf02", "ports_wgf01")) {
+            for (String table : List.of("wgf0", "ports_lo", "out_wgf01", "ports_wgf01")) {
                 node.run("nft", "add table inet wgfabric_" + table);
             }
             ProcessRunner runner = new ProcessRunner(node.prefix());

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
@@ -65,7 +65,7 @@ class FirewalldTest {
                         PacketFilterTest.canReach(client, server.v4, 5432),
                         "firewalld should block the port by default");
                 FirewallAllowRules exceptions =
-                        new FirewallAllowRules(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner);
+                        new FirewallAllowRules(new HostResources(server.interfaceName).meshInterfaces(), runner);
                 exceptions.apply(POOLS, false);
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
                 assertTrue(PacketFilterTest.canReach(client, server.v6, 5432));
@@ -73,7 +73,7 @@ class FirewalldTest {
                 // A reload, as after a configuration change, discards firewalld's runtime settings.
                 assertTrue(runner.run("firewall-cmd", "--complete-reload").isSuccess());
                 trustUnderlay(runner);
-                new FirewallAllowRules(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner)
+                new FirewallAllowRules(new HostResources(server.interfaceName).meshInterfaces(), runner)
                         .apply(POOLS, false);
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator.Config;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
@@ -82,7 +83,7 @@ class ForwardingConfiguratorTest {
         /** Applies a configuration as a restarted agent does. Returns the sysctls that are then enabled. */
         private Set<String> apply(Config config, HostInterfaces host) throws IOException {
             NftablesFirewall firewall = new NftablesFirewall(new ProcessRunner(node.prefix()));
-            new ForwardingConfigurator(Set.of("wgf0", "wgf1"), store, tempDir, firewall).apply(config, host);
+            new ForwardingConfigurator(new HostResources("wgf0"), store, tempDir, firewall).apply(config, host);
             firewall.release();
             Set<String> enabled = new TreeSet<>();
             try (Stream<Path> files = Files.walk(tempDir)) {
@@ -101,7 +102,7 @@ class ForwardingConfiguratorTest {
         }
 
         private List<String> dropRules() {
-            return node.run("nft", "list", "table", "inet", "wgfabric")
+            return node.run("nft", "list", "table", "inet", "wgfabric_forward_wgf0")
                     .lines()
                     .map(String::strip)
                     .filter(line -> line.endsWith("drop"))

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
@@ -390,7 +391,7 @@ class PacketFilterTest {
         filter(node, first).apply(config(node), HostInterfaces.NONE);
         first.release();
         assertTrue(node.run("nft", "list", "ruleset").contains("hook prerouting"));
-        filter(node, firewall(node)).remove();
+        firewall(node).deleteAll(new HostResources(node.interfaceName));
         assertEquals("", node.run("nft", "list", "ruleset"));
     }
 }
