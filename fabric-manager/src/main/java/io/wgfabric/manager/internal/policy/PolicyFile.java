@@ -66,7 +66,7 @@ public final class PolicyFile {
                     .find()) {
                 throw new IllegalArgumentException(
                         source + " is in the format of Tailscale or headscale, which differs from ours;"
-                                + " translate it as docs/reference/policy.md describes",
+                                + " translate it as docs/runbook/migrate-from-tailscale.md describes",
                         e);
             }
             throw e;

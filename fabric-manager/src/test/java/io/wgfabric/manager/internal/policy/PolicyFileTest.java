@@ -80,7 +80,7 @@ final class PolicyFileTest {
         String message =
                 assertThrows(IllegalArgumentException.class, () -> parse(text)).toString();
 
-        assertTrue(message.contains("docs/reference/policy.md"), message);
+        assertTrue(message.contains("docs/runbook/migrate-from-tailscale.md"), message);
     }
 
     @Test
