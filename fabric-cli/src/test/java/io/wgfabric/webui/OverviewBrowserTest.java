@@ -46,6 +46,20 @@ class OverviewBrowserTest extends BrowserTestBase {
     }
 
     @Test
+    void routeThatATagApprovesCannotBeWithdrawn() throws Exception {
+        NodeId router = join("gw-1");
+        fabric.tag(router, "office");
+        call("POST", "/v1/tag-routes", Map.of("tag", "office", "routes", List.of("192.168.7.0/24")));
+        fabric.submit(new AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+
+        page.locator("nav a[href*='routes']").click();
+
+        assertThat(page.getByLabel("Subnet routes")).containsText("by tag:office");
+        assertThat(button(page, "Withdraw")).hasCount(0);
+        assertThat(page.getByLabel("Routes that are approved in advance")).containsText("192.168.7.0/24");
+    }
+
+    @Test
     void servicesAppearWithTheirNodes() throws Exception {
         fabric.tag(join("orders-1"), "orders");
         call("PUT", "/v1/services/orders", Map.of("tag", "orders"));

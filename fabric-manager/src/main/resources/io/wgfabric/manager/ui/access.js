@@ -34,7 +34,7 @@ export function mount(container, context) {
       const [current, { versions }] = await Promise.all([get("/v1/policy"), get("/v1/policy/versions")]);
       editor.update(current);
       render(problems,
-        ...(cluster.policy?.failedTests ?? []).map((failure) => el("p", { class: "notice grave" }, `The active policy fails a test: ${failure}`)),
+        ...(cluster.policy?.failedTests ?? []).map((failure) => el("p", { class: "notice grave" }, `In the active policy, ${failure}`)),
         current.unfiltered.length > 0 && table("These nodes cannot enforce the policy, so they keep their tunnel down",
           ["Node", "Reason"], current.unfiltered.map((node) => [nodeLink(node.name), node.reason])));
       const fingerprint = JSON.stringify(versions);

@@ -9,7 +9,7 @@ export const title = "DNS";
 export const description = "The names that nodes resolve in the overlay network.";
 
 const TYPES = [["", "A, AAAA or CNAME"], ["SRV", "SRV"], ["TXT", "TXT"]];
-const TARGET_HINTS = { "": "IP address, node or service", SRV: "priority weight port node", TXT: "text" };
+const TARGET_HINTS = { "": "address or name", SRV: "priority weight port node", TXT: "text" };
 
 async function removeRecord(name, context) {
   if (await confirmDialog(`Remove ${name}?`, "This removes all records with this name.", "Remove", [], true)) {

@@ -133,9 +133,10 @@ export function mount(container, context) {
       flows ??= recentFlows(node);
       const exists = node.status !== "removed";
       const hasAgent = exists && !node.device;
-      const [history, dns, pairs, access, services] = await Promise.all([
+      const [history, dns, pairs, access, services, tagRoutes] = await Promise.all([
         search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), isActive(node) ? get("/v1/dns?custom-only=true") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : [],
-        exists ? get(`/v1/nodes/${node.id}/access`) : null, exists ? list("/v1/services") : []]);
+        exists ? get(`/v1/nodes/${node.id}/access`) : null, exists ? list("/v1/services") : [],
+        node.routes ? list("/v1/tag-routes") : []]);
       context.setTitle(node.name, status(node.status), " ", node.cause, " · changed ", relativeTime(node.statusSince),
         ...(node.statusUntil ? [" · ends ", relativeTime(node.statusUntil)] : []));
       render(context.toolbar, exists && actionButtons(node, context));
@@ -145,7 +146,7 @@ export function mount(container, context) {
         flows,
         ...(exists ? [el("h2", {}, "Access"), ...accessTables(node, access), ...temporaryTags(node, context)] : []),
         keys(node),
-        ...(exists && node.advertisedRoutes ? [el("h2", {}, "Routes"), routeTable([node], cluster, context)] : []),
+        ...(exists && node.advertisedRoutes ? [el("h2", {}, "Routes"), routeTable([node], cluster, context, tagRoutes)] : []),
         ...(hasAgent ? [el("h2", {}, "Peers"), peerTable(pairs)] : []),
         el("div", { class: "bar" }, el("h2", {}, "History"), link("View in audit log", "audit", { subject: node.id })),
         auditTable(`Latest ${history.items.length} of ${count(history.total, "entry", "entries")}`, history.items, "The audit log has no entries for this node."));

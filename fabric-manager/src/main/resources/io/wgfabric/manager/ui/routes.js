@@ -1,6 +1,6 @@
 // Routes view: subnet routes and hubs.
 import { byName, get, list, mutate } from "./api.js";
-import { copyable } from "./clipboard.js";
+import { copyable, copyableList } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
 import { button, checkbox, count, el, nodeLink, render, status } from "./dom.js";
 import { isActive } from "./pairs.js";
@@ -32,19 +32,22 @@ async function setHub(node, context) {
   }
 }
 
-function routeRow(node, network, context) {
+/** A route that a permanent tag approves cannot be withdrawn from one node, so its row names the tag instead. */
+function routeRow(node, network, context, tagRoutes = []) {
   const approved = node.routes?.includes(network) ?? false;
+  const byTag = approved && tagRoutes.find(({ tag, routes }) =>
+    routes.includes(network) && node.tags?.includes(tag) && !node.tagGrants?.some((grant) => grant.tag === tag));
   return [
     el("span", {}, copyable(network), network.endsWith("/0") && el("small", {}, "exit node")),
     nodeLink(node.name, node.id),
     status(!approved ? "advertised" : node.standbyRoutes?.includes(network) ? "standby" : "approved"),
-    context.canWrite ? button(approved ? "Withdraw" : "Approve", `${node.id} ${network}`, () => setRoute(node, network, !approved, context), approved ? "danger" : "") : ""];
+    byTag ? `by tag:${byTag.tag}` : context.canWrite ? button(approved ? "Withdraw" : "Approve", `${node.id} ${network}`, () => setRoute(node, network, !approved, context), approved ? "danger" : "") : ""];
 }
 
 /** Lists the subnets that nodes advertise. A node that advertises an address pool offers to be a hub instead. */
-export function routeTable(nodes, cluster, context) {
+export function routeTable(nodes, cluster, context, tagRoutes) {
   const rows = nodes.flatMap((node) =>
-    (node.advertisedRoutes ?? []).filter((network) => !cluster.pools.includes(network)).map((network) => routeRow(node, network, context)));
+    (node.advertisedRoutes ?? []).filter((network) => !cluster.pools.includes(network)).map((network) => routeRow(node, network, context, tagRoutes)));
   return table("Subnet routes", COLUMNS, rows,
     "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on the node.");
 }
@@ -68,12 +71,16 @@ function canToggleHub(node, nodes, mesh, gateways) {
 export function mount(container, context) {
   return {
     async update(cluster) {
-      const [nodes, mesh, gateways] = await Promise.all([list("/v1/nodes"), get("/v1/mesh"), get("/v1/gateways")]);
+      const [nodes, mesh, gateways, tagRoutes] = await Promise.all([
+        list("/v1/nodes"), get("/v1/mesh"), get("/v1/gateways"), list("/v1/tag-routes")]);
       nodes.sort(byName);
       const isPool = (network) => cluster.pools.includes(network);
       const hubCandidates = nodes.filter((node) => node.backend !== "none").filter((node) => node.hub || node.role === "mgmt" || node.advertisedRoutes?.some(isPool));
       render(container,
-        routeTable(nodes, cluster, context),
+        routeTable(nodes, cluster, context, tagRoutes),
+        table("Routes that are approved in advance", ["Tag", "Subnets"],
+          tagRoutes.map(({ tag, routes }) => [tag, () => copyableList(routes)]),
+          "No routes are approved in advance. To approve some for a tag, use “fabric node tag-routes”."),
         el("h2", {}, "Hubs"),
         table("Nodes that can forward traffic for other nodes", ["Node", "State", "Actions"],
           hubCandidates.map((node) => [nodeLink(node.name, node.id), node.hub ? status("hub") : el("span", { class: "status advertised" }, "eligible"),
