@@ -192,11 +192,14 @@ public final class DeviceService {
 
     /** Returns {@link #offersExitNode} to the holder of a usable join token for devices, and rejects all others. */
     public CompletionStage<Boolean> previewJoin(String token, String remoteAddress) {
-        if (!(keyring.tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid)) {
-            throw unusableToken(remoteAddress);
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(token);
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
+            rejections.record("join", invalid.rejection().reason(), remoteAddress);
+            return CompletableFuture.failedStage(new CommandRejectedException(invalid.rejection()));
         }
+        TokenId id = ((JoinTokenCodec.Verification.Valid) verification).token().id();
         return fabric.freshView()
-                .thenApply(view -> view.token(valid.token().id())
+                .thenApply(view -> view.token(id)
                         .filter(stored -> stored.role() == NodeRole.DEVICE && stored.isUsableAt(fabric.time()))
                         .map(stored -> offersExitNode(view))
                         .orElseThrow(() -> unusableToken(remoteAddress)));
