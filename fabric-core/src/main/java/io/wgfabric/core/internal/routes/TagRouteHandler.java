@@ -137,10 +137,16 @@ public final class TagRouteHandler {
         }
     }
 
-    /** Approves a route if a tag allows it, and if every other router that overlaps it does so through the same tag. */
+    /**
+     * Approves a route if a tag allows it, and if every other router that overlaps it does so through the same tag. A
+     * quarantined or expired node gains nothing until it is active again.
+     */
     private static void approve(StateTransaction tx, Node router, Prefix route, List<NodeId> routers) {
         List<String> tags = approvingTags(tx, router, route).toList();
-        if (tags.isEmpty() || router.routing().approved().contains(route) || overlapsPool(tx, route)) {
+        if (tags.isEmpty()
+                || !router.isActive()
+                || router.routing().approved().contains(route)
+                || overlapsPool(tx, route)) {
             return;
         }
         boolean standby = false;

@@ -14,6 +14,8 @@ import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
 import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
@@ -138,6 +140,31 @@ class TagRouteHandlerTest {
         machine.commit(new GrantTag(NodeId.of(1), "office", Duration.ofHours(1), "incident"));
 
         advertise(1, OFFICE);
+
+        assertRoutes(1, List.of(), List.of());
+    }
+
+    @Test
+    void quarantinedRouterGainsNoRouteUntilItIsReleased() {
+        addRouter(1, LAB);
+        addRouter(2, LAB);
+        machine.commit(new QuarantineNode(NodeId.of(1), "compromised", null));
+
+        approveForTag("office", LAB);
+        assertRoutes(1, List.of(), List.of());
+        assertRoutes(2, List.of(LAB), List.of());
+
+        machine.commit(new ReleaseNode(NodeId.of(1)));
+        assertRoutes(1, List.of(), List.of(LAB));
+    }
+
+    @Test
+    void quarantinedRouterLosesTheRouteWithItsTag() {
+        addRouter(1, OFFICE);
+        machine.commit(new QuarantineNode(NodeId.of(1), "compromised", null));
+
+        tag(1);
+        machine.commit(new ReleaseNode(NodeId.of(1)));
 
         assertRoutes(1, List.of(), List.of());
     }
