@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.joining;
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.launcher.HostAgentLauncher;
 import io.wgfabric.agent.internal.membership.RetainedSettings;
-import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -208,7 +207,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
+            NodeName nodeName = credential.nodeName(name);
             credential.validate(managerOption.addressStrings());
             boolean joins = true;
             if (credential.canResume(nodeOptions.store())) {

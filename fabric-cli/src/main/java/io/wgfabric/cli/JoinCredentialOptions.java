@@ -1,6 +1,7 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
 import io.wgfabric.cli.support.FastArgParser;
@@ -68,6 +69,14 @@ final class JoinCredentialOptions {
 
     boolean hasToken() {
         return isSet(token);
+    }
+
+    /** Returns the name to join with. A user who signs in may give any text, as in the web UI. */
+    NodeName nodeName(@Nullable String requested) {
+        if (requested == null) {
+            return new NodeName(DefaultNodeName.toNodeName("peer"));
+        }
+        return new NodeName(login ? DefaultNodeName.fromDisplayName(requested) : requested);
     }
 
     void validate(List<String> managers) {

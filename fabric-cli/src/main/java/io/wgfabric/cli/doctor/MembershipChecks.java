@@ -69,7 +69,7 @@ final class MembershipChecks {
                 .map(exclusion -> List.of(
                         exclusion.expired()
                                 ? NodeHealthChecks.expired(name, exclusion.reason(), /* isDevice= */ false)
-                                : NodeHealthChecks.quarantined(name, exclusion.reason())))
+                                : NodeHealthChecks.quarantinedLocally(name, exclusion.reason(), agent.state().signIn() != null)))
                 .orElse(List.of());
     }
 

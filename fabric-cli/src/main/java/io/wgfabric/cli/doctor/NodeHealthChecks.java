@@ -209,6 +209,13 @@ final class NodeHealthChecks {
                 "to end the quarantine, run on a manager: fabric node release " + name);
     }
 
+    /** Reports a quarantine on the node itself. A user who signed in there cannot run an operator's command. */
+    static DiagnosticResult quarantinedLocally(String name, String reason, boolean isSignedIn) {
+        return isSignedIn
+                ? failed("node", name + " is quarantined (" + reason + ")", "contact your administrator")
+                : quarantined(name, reason);
+    }
+
     /** Warns about advertised routes that are not approved. Advertising an address pool is an offer to be a hub. */
     static List<DiagnosticResult> checkRouteApprovals(NodeInfo node, List<Prefix> pools) {
         List<Prefix> advertised = node.routing().advertisedRoutes();

@@ -48,6 +48,13 @@ class NodeHealthChecksTest {
     }
 
     @Test
+    void refersQuarantinedEmployeeToAdministrator() {
+        assertEquals(
+                "laptop is quarantined (lost): contact your administrator",
+                assertFailed(NodeHealthChecks.quarantinedLocally("laptop", "lost", /* isSignedIn= */ true)));
+    }
+
+    @Test
     void suggestsNodeRenewForLongExpiredCertificate() {
         assertTrue(assertFailed(checkCertificateAtAge(Duration.ofDays(38))).endsWith("fabric node readmit NAME"));
     }

@@ -28,6 +28,16 @@ class DefaultNodeNameTest {
     }
 
     @Test
+    void convertsDisplayName() {
+        assertEquals("bobs-laptop", DefaultNodeName.fromDisplayName("Bob's Laptop"));
+        assertEquals("sorens-buro-pc", DefaultNodeName.fromDisplayName(" Søren’s Büro (PC)"));
+        assertEquals("web-1", DefaultNodeName.fromDisplayName("web-1"));
+        assertEquals("device-42", DefaultNodeName.fromDisplayName("42"));
+        assertEquals("device", DefaultNodeName.fromDisplayName("电脑"));
+        assertEquals("a".repeat(62), DefaultNodeName.fromDisplayName("a".repeat(62) + " b"));
+    }
+
+    @Test
     void prefixesNumericHostname() throws IOException {
         assertEquals("peer-402917365518", nodeNameFor("402917365518"));
     }
