@@ -126,6 +126,7 @@ public record PolicySelector(
                         Kind.USER_GROUP, requireValue(text, UserSyntax.isValidGroup(withoutWildcard(value, "user:*"))));
             case "autogroup" ->
                 throw AUTOGROUPS.containsKey(value) ? misspelled(text, AUTOGROUPS.get(value)) : invalidFormat();
+            case "svc" -> throw misspelled(text, parse("service:" + value));
             case "role" ->
                 new PolicySelector(
                         Kind.ROLE,
@@ -189,6 +190,9 @@ public record PolicySelector(
     }
 
     private static Prefix parseNetwork(String text) {
+        if (text.contains("@")) {
+            throw new IllegalArgumentException("invalid selector: a user's name needs a prefix; write user:NAME");
+        }
         try {
             return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
         } catch (IllegalArgumentException e) {

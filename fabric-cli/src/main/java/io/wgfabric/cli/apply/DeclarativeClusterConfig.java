@@ -21,7 +21,6 @@ import io.wgfabric.core.internal.tenants.TenantHandler;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.policy.PolicyFile;
-import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
@@ -233,8 +232,12 @@ public record DeclarativeClusterConfig(
 
     /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the line of the error. */
     public static Parsed read(InputFile input) throws IOException {
-        YamlDocument document = StrictYamlParser.parse(input.read(MAX_BYTES), input.toString(), "pools");
+        YamlDocument document = PolicyFile.parseYaml(input.read(MAX_BYTES), input.toString(), "pools");
         ObjectNode tree = document.root();
+        if (tree.has("rules")) {
+            throw new IllegalArgumentException(input + " is a policy file, because it has 'rules' at the top level;"
+                    + " use 'fabric policy set', or indent the policy under 'policy:'");
+        }
         PolicyFile policy = null;
         if (isEnabled(document, "policy")) {
             policy = PolicyFile.read(document, "policy");

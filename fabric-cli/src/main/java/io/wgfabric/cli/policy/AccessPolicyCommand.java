@@ -160,9 +160,15 @@ public final class AccessPolicyCommand {
     private static String formatWarnings(PolicyImpact effect) {
         return Stream.concat(
                         effect.existingFailures().stream().map(failure -> failure + ", as it did before this change"),
-                        effect.unmatchedSelectors().stream().map(selector -> "no node matches " + selector))
+                        effect.unmatchedSelectors().stream().map(selector -> describeUnmatched(selector.toString())))
                 .map(warning -> "Warning: " + warning + ".\n")
                 .collect(Collectors.joining());
+    }
+
+    /** Tailscale appends the port to a destination. Here the result is valid, because a tag can contain colons. */
+    private static String describeUnmatched(String selector) {
+        return "no node matches " + selector
+                + (selector.matches("tag:.+:[0-9][0-9,-]*") ? "; a port belongs under 'ports', not in the tag" : "");
     }
 
     private static String formatImpact(PolicyImpact effect) {

@@ -179,6 +179,15 @@ class ApplyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    void recognizesPolicyFiles() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+
+        assertTrue(apply(manager, 2, "rules: []").contains("use 'fabric policy set'"));
+        assertTrue(apply(manager, 2, "{\"acls\": []}").contains("migrate-from-tailscale.md"));
+        assertTrue(apply(manager, 2, "// HuJSON\n{\n\t\"acls\": [],\n}").contains("migrate-from-tailscale.md"));
+    }
+
+    @Test
     void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
         ManagerServer manager = bootstrap("m1");
         provision(manager, example);

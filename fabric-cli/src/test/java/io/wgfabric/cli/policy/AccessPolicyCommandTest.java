@@ -171,6 +171,8 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         assertTrue(run(1, "policy", "set", writePolicy(stale)).contains("is based on version 1"));
         assertTrue(run(1, "policy", "set", "--dry-run", writePolicy(stale)).contains("is based on version 1"));
         assertTrue(run(0, "policy", "test", "--force", writePolicy(stale)).contains("no node matches tag:web"));
+        assertTrue(run(0, "policy", "test", writePolicy("rules: [{from: ['*'], to: ['tag:db:5432']}]"))
+                .contains("no node matches tag:db:5432; a port belongs under 'ports'"));
         String current = run(0, "policy", "show");
         assertFalse(current.contains("5432"));
 

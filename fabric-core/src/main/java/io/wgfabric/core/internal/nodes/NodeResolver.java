@@ -132,9 +132,16 @@ public final class NodeResolver {
                 .orElseThrow(() -> RequestExecutor.rejection(
                         ProblemType.NODE_UNKNOWN,
                         parseName(idOrName)
-                                .filter(name -> dns.services().containsKey(name))
-                                .map(service -> service
-                                        + " is a service, not a node; see its replicas with 'fabric service list'")
+                                .flatMap(this::describeOtherName)
                                 .orElse("node not found; see 'fabric node list'")));
+    }
+
+    private Optional<String> describeOtherName(NodeName name) {
+        if (dns.services().containsKey(name)) {
+            return Optional.of(name + " is a service, not a node; see its replicas with 'fabric service list'");
+        }
+        return dns.records().stream().anyMatch(record -> record.name().toString().equals(name.text()))
+                ? Optional.of(name + " is a DNS record, not a node; see its target with 'fabric dns list'")
+                : Optional.empty();
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
@@ -19,6 +20,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeOwner;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.services.ServiceCommands.RemoveService;
@@ -252,6 +254,16 @@ final class OwnerAndServiceSelectorTest {
         machine.commit(new RemoveService(ORDERS));
         factory.advance(view());
         assertFalse(netmap(factory, client).member(replica).isPresent(), "a rule for a removed service grants nothing");
+    }
+
+    @Test
+    void dnsRecordIsNotReportedAsAnUnknownNode() {
+        machine.commit(new ChangeDns(null, List.of(new DnsRecord(new NodeName("shop"), "192.0.2.1")), List.of()));
+
+        String message = assertThrows(RuntimeException.class, () -> new NodeResolver(view()).require("shop"))
+                .toString();
+
+        assertTrue(message.contains("shop is a DNS record, not a node"), message);
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -28,9 +29,13 @@ public final class PolicyFile {
     /** How a validation error or a failed test names its part of the policy. */
     private static final Pattern PART = Pattern.compile("(rule|test) ([0-9]+)|group (\\S+)");
 
-    /** A top-level key of Tailscale's and headscale's policy files, in HuJSON or YAML. */
+    /** The top-level keys that identify Tailscale's and headscale's policy files. */
+    private static final List<String> TAILSCALE_KEYS =
+            List.of("acls", "ACLs", "grants", "tagOwners", "autoApprovers", "ssh", "nodeAttrs");
+
+    /** Finds such a key in a text that is not valid YAML, such as HuJSON. */
     private static final Pattern TAILSCALE_KEY =
-            Pattern.compile("(?m)(\"|^)(acls|ACLs|grants|tagOwners|autoApprovers|ssh|nodeAttrs)\"?[ \\t]*:");
+            Pattern.compile("(?m)(\"|^)(" + String.join("|", TAILSCALE_KEYS) + ")\"?[ \\t]*:");
 
     private final AccessPolicy policy;
     private final @Nullable String text;
@@ -56,21 +61,30 @@ public final class PolicyFile {
 
     /** Like {@link #parse}, but returns the document once it is known to contain a valid policy. */
     public static YamlDocument parseDocument(byte[] content, String source) {
-        try {
-            YamlDocument document = StrictYamlParser.parse(content, source, "rules");
-            var unused = read(document);
-            return document;
-        } catch (IllegalArgumentException e) {
-            if (TAILSCALE_KEY
-                    .matcher(new String(content, StandardCharsets.UTF_8))
-                    .find()) {
-                throw new IllegalArgumentException(
-                        source + " is in the format of Tailscale or headscale, which differs from ours;"
-                                + " translate it as docs/runbook/migrate-from-tailscale.md describes",
-                        e);
-            }
-            throw e;
+        YamlDocument document = parseYaml(content, source, "rules");
+        if (document.root().has("policy")) {
+            throw new IllegalArgumentException(source + " is a configuration file, because it has the section 'policy';"
+                    + " use 'fabric apply', or pass only the content of that section");
         }
+        var unused = read(document);
+        return document;
+    }
+
+    /** Like {@link StrictYamlParser#parse}, but recognizes and rejects a policy in Tailscale's format. */
+    public static YamlDocument parseYaml(byte[] content, String source, String exampleKey) {
+        String advice = source + " is in the format of Tailscale or headscale, which differs from ours;"
+                + " translate it as docs/runbook/migrate-from-tailscale.md describes";
+        YamlDocument document;
+        try {
+            document = StrictYamlParser.parse(content, source, exampleKey);
+        } catch (IllegalArgumentException e) {
+            String text = new String(content, StandardCharsets.UTF_8);
+            throw TAILSCALE_KEY.matcher(text).find() ? new IllegalArgumentException(advice, e) : e;
+        }
+        if (TAILSCALE_KEYS.stream().anyMatch(document.root()::has)) {
+            throw new IllegalArgumentException(advice);
+        }
+        return document;
     }
 
     public static PolicyFile read(YamlDocument document) {

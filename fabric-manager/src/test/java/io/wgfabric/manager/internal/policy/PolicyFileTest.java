@@ -39,6 +39,8 @@ final class PolicyFileTest {
             group:ops        | *                  | write ops for the list
             autogroup:member | *                  | write user:*
             *                | autogroup:self     | write self
+            *                | svc:orders         | write service:orders
+            ann@example.com  | *                  | write user:NAME
             user:*@example   | *                  | use user:* or a group
             group:*          | *                  | use user:*
             tag:web-*        | *                  | use * or a common tag
@@ -81,6 +83,14 @@ final class PolicyFileTest {
                 assertThrows(IllegalArgumentException.class, () -> parse(text)).toString();
 
         assertTrue(message.contains("docs/runbook/migrate-from-tailscale.md"), message);
+    }
+
+    @Test
+    void recognizesAConfigurationFile() {
+        String message = assertThrows(IllegalArgumentException.class, () -> parse("policy: {rules: []}"))
+                .toString();
+
+        assertTrue(message.contains("use 'fabric apply'"), message);
     }
 
     @Test
