@@ -69,7 +69,8 @@ final class MembershipChecks {
                 .map(exclusion -> List.of(
                         exclusion.expired()
                                 ? NodeHealthChecks.expired(name, exclusion.reason(), /* isDevice= */ false)
-                                : NodeHealthChecks.quarantinedLocally(name, exclusion.reason(), agent.state().signIn() != null)))
+                                : NodeHealthChecks.quarantinedLocally(
+                                        name, exclusion.reason(), agent.state().signIn() != null)))
                 .orElse(List.of());
     }
 

@@ -23,7 +23,7 @@ final class NodeDetailsFormatter {
     static String format(NodeInfo node, List<ServiceInfo> services, Instant now) {
         JoinInfo enrollment = node.enrollment();
         PropertyList details = new PropertyList()
-                .add("Name", node.name() + (Boolean.TRUE.equals(enrollment.selfNamed()) ? " (not approved)" : ""))
+                .add("Name", node.name() + (Boolean.TRUE.equals(enrollment.selfNamed()) ? " (chosen by the node)" : ""))
                 .add("ID", node.id())
                 .add(
                         "Role",

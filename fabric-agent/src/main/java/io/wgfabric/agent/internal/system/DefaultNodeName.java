@@ -27,7 +27,9 @@ public final class DefaultNodeName {
         for (Map.Entry<String, String> letter : transliterations.entrySet()) {
             label = label.replace(letter.getKey(), letter.getValue());
         }
-        label = label.replaceAll("[\\p{M}'’‘`]", "").replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
+        label = label.replaceAll("[\\p{M}'’‘`]", "")
+                .replaceAll("[^a-z0-9]+", "-")
+                .replaceAll("^-|-$", "");
         // Resolvers read a number as an IPv4 address.
         label = label.matches("[0-9]*") ? "device-" + label : label;
         return label.substring(0, Math.min(label.length(), MAX_LABEL_LENGTH)).replaceAll("-$", "");

@@ -63,8 +63,9 @@ public record DnsRecord(DnsName name, String target) {
                     "the target of DNS record " + name + " is longer than " + MAX_TARGET_LENGTH + " characters");
         }
         if (!isWellFormed(target)) {
-            throw new IllegalArgumentException("the target of DNS record " + name + " must be an IP address, the name"
-                    + " of a node or service, 'PRIORITY WEIGHT PORT NODE' with numbers up to 65535, or \"printable ASCII text\"");
+            throw new IllegalArgumentException(
+                    "the target of DNS record " + name + " must be an IP address, the name"
+                            + " of a node or service, 'PRIORITY WEIGHT PORT NODE' with numbers up to 65535, or \"printable ASCII text\"");
         }
     }
 

@@ -140,7 +140,8 @@ public final class NodeResolver {
         if (dns.services().containsKey(name)) {
             return Optional.of(name + " is a service, not a node; see its replicas with 'fabric service list'");
         }
-        return dns.records().stream().anyMatch(record -> record.name().toString().equals(name.text()))
+        return dns.records().stream()
+                        .anyMatch(record -> record.name().toString().equals(name.text()))
                 ? Optional.of(name + " is a DNS record, not a node; see its target with 'fabric dns list'")
                 : Optional.empty();
     }
