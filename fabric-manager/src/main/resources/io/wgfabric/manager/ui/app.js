@@ -177,8 +177,8 @@ async function refresh(force) {
   busy = true;
   const view = activeView;
   try {
-    const [status, clusterIssues] = await Promise.all([get("/v1/status"), issues.load(provider)]);
-    const cluster = { ...status, issues: clusterIssues };
+    // One request at a time, because only the first request that is refused learns why the session has ended.
+    const cluster = { ...await get("/v1/status"), issues: await issues.load(provider) };
     latestCluster = cluster;
     const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.degradedNodes, cluster.stale, cluster.leader, cluster.managers, cluster.issues]);
     unchangedPolls = fingerprint === lastFingerprint ? unchangedPolls + 1 : 0;
