@@ -200,7 +200,7 @@ final class PeerIdentityTest extends ClusterTestBase {
                 manager().fabric().view().user(alice.id()).orElseThrow().account());
         submit(new RecheckUsers(List.of(
                 new UserCheck(alice.id(), account.signInRevision(), ProviderAccount.CheckResult.REFUSED, null, null))));
-        awaitProblem(laptop, "the node has expired .*alice.*'fabric peer login'");
+        awaitProblem(laptop, "the node has expired .*account could not be confirmed.*'fabric peer login'");
         await().until(() -> !agent.isTunnelUp());
         assertLinesMatch(
                 List.of("tunnels are down: this node has expired .*"),
