@@ -24,6 +24,9 @@ import java.util.stream.Stream;
  * such a packet to a veth pair, on which the kernel asks the agent to resolve its destination ({@code app_solicit} in
  * arp(7)). Adding a neighbor entry releases the packet, and the pair's other end returns it to the WireGuard interface.
  * This requires the egress hook of Linux 5.16.
+ *
+ * <p>A packet first crosses the pair in the opposite direction, which detaches it from its route. Linux 6.1 would
+ * otherwise release it through that route's neighbor, without an Ethernet header, and the pair would drop it.
  */
 public final class FirstPacketQueue {
 
@@ -33,8 +36,8 @@ public final class FirstPacketQueue {
     /** The kernel asks once a second. After this many requests, it reports the destination as unreachable. */
     private static final int MAX_REQUESTS = 10;
 
-    /** Both diversions decrement the hop limit, and would drop a packet that arrives with less. */
-    private static final int MIN_HOP_LIMIT = 3;
+    /** Each of the three diversions decrements the hop limit, and would drop a packet that arrives with less. */
+    private static final int MIN_HOP_LIMIT = 4;
 
     private static final Pattern RESOLUTION_REQUEST = Pattern.compile("miss ([0-9a-f.:]+) .*");
 
@@ -119,7 +122,7 @@ public final class FirstPacketQueue {
                 "link set dev " + entrance + " addrgenmode none",
                 "link set dev " + exit + " addrgenmode none",
                 "link set dev " + entrance + " up",
-                "link set dev " + exit + " up"));
+                "link set dev " + exit + " arp off up"));
         indexes = readIndexes();
         return indexes.size() == 3 ? "" : "cannot bring up the interfaces " + entrance + " and " + exit;
     }
@@ -159,14 +162,14 @@ public final class FirstPacketQueue {
         NftablesTable rules = new NftablesTable();
         List<Prefix> exempt =
                 configured.stream().sorted().map(Address::toPrefix).toList();
-        rules.hook("egress", wireGuard).add("meta mark != " + RELEASED + " jump classify");
-        rules.chain("classify").add(rules.in("daddr", exempt), "accept").add(rules.in("daddr", nodes), "goto enqueue");
-        NftablesTable.Chain enqueue = rules.chain("enqueue")
+        rules.hook("intercept", "egress", wireGuard).add("meta mark != " + RELEASED + " jump classify");
+        rules.chain("classify").add(rules.in("daddr", exempt), "accept").add(rules.in("daddr", nodes), "goto divert");
+        NftablesTable.Chain divert = rules.chain("divert")
                 .add("ip ttl < " + MIN_HOP_LIMIT + " ip ttl set " + MIN_HOP_LIMIT)
                 .add("ip6 hoplimit < " + MIN_HOP_LIMIT + " ip6 hoplimit set " + MIN_HOP_LIMIT);
-        forward(enqueue, entrance);
-        NftablesTable.Chain dequeue = rules.hook("ingress", exit).add("meta mark set " + RELEASED);
-        forward(dequeue, wireGuard);
+        forward(divert, exit);
+        forward(rules.hook("enqueue", "ingress", entrance), entrance);
+        forward(rules.hook("dequeue", "ingress", exit).add("meta mark set " + RELEASED), wireGuard);
         return rules.build(NftablesRuleset.NETDEV);
     }
 

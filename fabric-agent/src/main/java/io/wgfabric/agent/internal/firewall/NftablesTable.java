@@ -85,9 +85,8 @@ final class NftablesTable {
     }
 
     /** Creates a chain of a {@code netdev} table that is attached to an interface's {@code ingress} or {@code egress}. */
-    Chain hook(String hook, String device) {
-        return chain("on_" + hook)
-                .add("type filter hook " + hook + " device \"" + device + "\" priority 0; policy accept;");
+    Chain hook(String name, String hook, String device) {
+        return chain(name).add("type filter hook " + hook + " device \"" + device + "\" priority 0; policy accept;");
     }
 
     /** Adds a named object of a type such as {@code set} or {@code counter}. */
