@@ -6,6 +6,7 @@ import static io.wgfabric.scale.bench.Iperf.measureBitsPerSecond;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.dataplane.TcpTransferMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.JoinToken;
@@ -13,6 +14,7 @@ import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.IOException;
 import java.net.URL;
@@ -20,19 +22,24 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * Compares CLI commands, startup and TCP throughput of this build with those of another {@link BenchmarkedBuild}. The
+ * Compares CLI commands, startup, traffic and idle CPU of this build with those of another {@link BenchmarkedBuild}. The
  * builds are measured alternately, each on clusters started by its own launcher. Requires root and iperf3.
  */
 public final class BuildComparisonBenchmark {
     private static final int SAMPLES = BenchmarkRun.intOption("samples", 5);
     private static final int COMMAND_REPETITIONS = 4;
+    private static final int TRANSFER_SECONDS = 3;
+    private static final int IDLE_PERIODS = 3;
 
     /** Runs a command repeatedly and prints its total user and system CPU time in seconds. */
     private static final String TIMING_SCRIPT = "TIMEFORMAT='%U %S'; { time for _ in $(seq " + COMMAND_REPETITIONS
@@ -58,8 +65,9 @@ public final class BuildComparisonBenchmark {
     private BuildComparisonBenchmark() {}
 
     /**
-     * Runs the benchmark. {@code -Dbench.samples} is the number of manager startups, and {@code -Dbench.rounds} the
-     * number of all other measurements.
+     * Runs the benchmark. {@code -Dbench.samples} is the number of manager startups, {@code -Dbench.transfers} the
+     * number of direct transfers, and {@code -Dbench.rounds} the number of all other measurements. {@code -Dbench.idle} is
+     * the length of an idle period in seconds.
      */
     public static void main(String[] arguments) throws IOException {
         try (BenchmarkRun run = BenchmarkRun.begin("builds")) {
@@ -80,7 +88,7 @@ public final class BuildComparisonBenchmark {
                 run.sampleLoadAverage();
                 try (ClusterDriver fabric = build.cluster(3).start()) {
                     measureCommands(build, fabric.manager());
-                    measureThroughput(build, fabric, measureStartup(build, fabric), measureStartup(build, fabric));
+                    measureHubThroughput(build, fabric, measureStartup(build, fabric), measureStartup(build, fabric));
                 }
             }
         }
@@ -88,7 +96,58 @@ public final class BuildComparisonBenchmark {
             run.sampleLoadAverage();
             builds.forEach(this::measureManagerStartup);
         }
+        measureDirectPaths(run);
         report(run);
+    }
+
+    /** Keeps a cluster of each build running, so that short transfers can alternate and idle periods coincide. */
+    private void measureDirectPaths(BenchmarkRun run) {
+        Map<BenchmarkedBuild, ClusterDriver> clusters = new LinkedHashMap<>();
+        try {
+            builds.forEach(build -> clusters.put(build, build.cluster(1, 2).start()));
+            clusters.values().forEach(BuildComparisonBenchmark::startTransferServer);
+            List<BenchmarkedBuild> order = new ArrayList<>(builds);
+            for (int round = 0; round < BenchmarkRun.intOption("transfers", 12); round++) {
+                run.sampleLoadAverage();
+                order.forEach(build -> measureTransfers(build, clusters.get(build)));
+                Collections.reverse(order);
+            }
+            Duration period = Duration.ofSeconds(BenchmarkRun.intOption("idle", 120));
+            for (int round = 0; round < IDLE_PERIODS; round++) {
+                Map<BenchmarkedBuild, Double> before = new HashMap<>();
+                clusters.forEach((build, fabric) -> before.put(build, cpuMillis(fabric.node("p1"))));
+                Await.sleep(period);
+                before.forEach((build, millis) -> recordSample(
+                        "idle agent, CPU ms per minute",
+                        build,
+                        (cpuMillis(clusters.get(build).node("p1")) - millis) * 60 / period.toSeconds()));
+            }
+        } finally {
+            clusters.values().forEach(ClusterDriver::close);
+        }
+    }
+
+    private static void startTransferServer(ClusterDriver fabric) {
+        NodeDriver server = fabric.node("p2");
+        NodeDriver client = fabric.node("p1");
+        server.host().spawnPiped(JavaCommandLineBuilder.forMainClass(TcpTransferMain.class, "serve"));
+        client.host().awaitPing(server.v4());
+        Await.until("a direct path", () -> client.isDirect(server));
+        Await.until(
+                "the server to listen",
+                () -> !client.host().isConnectionRefused(server.v4(), TcpTransferMain.CONNECT_PORT));
+    }
+
+    private void measureTransfers(BenchmarkedBuild build, ClusterDriver fabric) {
+        NodeDriver server = fabric.node("p2");
+        IntToDoubleFunction transfer =
+                port -> UserspacePeerBenchmark.transfer(fabric.node("p1").host(), server.v4(), port, TRANSFER_SECONDS);
+        recordSample("TCP throughput, direct, Mbit/s", build, transfer.applyAsDouble(TcpTransferMain.DISCARD_PORT));
+        server.processUsage().stream()
+                .filter(process -> process.name().startsWith("wireguard"))
+                .forEach(process ->
+                        recordSample("wireguard-go RSS after a transfer, MiB", build, process.residentKib() / 1024.0));
+        recordSample("new connections per second", build, transfer.applyAsDouble(TcpTransferMain.CONNECT_PORT));
     }
 
     /** Measures how long a manager takes to create a cluster, to join one, and to restart as one of three. */
@@ -159,7 +218,7 @@ public final class BuildComparisonBenchmark {
         return peer;
     }
 
-    private void measureThroughput(
+    private void measureHubThroughput(
             BenchmarkedBuild build, ClusterDriver fabric, NodeDriver sender, NodeDriver receiver) {
         sender.machine().awaitPing(receiver.v4());
         Process server =
@@ -168,14 +227,6 @@ public final class BuildComparisonBenchmark {
             Await.until(
                     "the iperf3 server to listen",
                     () -> receiver.run("ss", "-Hltn").out().contains(":5201"));
-            recordSample(
-                    "TCP throughput, direct, Mbit/s",
-                    build,
-                    measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
-            receiver.processUsage().stream()
-                    .filter(process -> process.name().startsWith("wireguard"))
-                    .forEach(process -> recordSample(
-                            "wireguard-go RSS after the transfer, MiB", build, process.residentKib() / 1024.0));
             fabric.runCliJson("mesh", "set", "--topology", "hub");
             Await.until("both peers to become spokes", () -> !sender.isDirect(receiver) && !receiver.isDirect(sender));
             sender.machine().awaitPing(receiver.v4());
