@@ -15,6 +15,7 @@ import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.HostAddress;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
@@ -46,13 +47,16 @@ public final class EndpointPublisher {
     private final RouteConfigFactory routing;
     private final Supplier<List<Endpoint>> seenByRelays;
     private final AgentClock clock;
-    private final EndpointDiscovery discovery = new EndpointDiscovery();
+    private final EndpointDiscovery discovery = new EndpointDiscovery(this::isHostAddress);
 
     private IdentityStore.Identity identity;
     private @Nullable LogMessageThrottle cloneWarningBackoff;
 
     /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
     private @Nullable List<Address> addresses;
+
+    /** All of this host's addresses, advertised or not. Null until they are needed after a rediscovery. */
+    private @Nullable List<HostAddress> hostAddresses;
 
     private Predicate<Address> isOverlay = address -> false;
 
@@ -114,6 +118,7 @@ public final class EndpointPublisher {
         List<Address> localAddresses = addresses == null
                 ? UnderlayAddressFinder.discover(identity.advertise(), client.nextHops(), isOverlay)
                 : addresses;
+        hostAddresses = addresses == null ? null : hostAddresses;
         addresses = localAddresses;
 
         discovery.setRelayObservations(seenByRelays.get());
@@ -123,6 +128,12 @@ public final class EndpointPublisher {
         update.ifPresent(this::send);
 
         return discovery.hasPendingUpdate(self.endpoints());
+    }
+
+    /** A relay session may still use a deprecated address, which is no sign of a NAT. */
+    private boolean isHostAddress(Address address) {
+        hostAddresses = hostAddresses == null ? networks.addresses() : hostAddresses;
+        return hostAddresses.stream().anyMatch(own -> own.address().equals(address));
     }
 
     private WireGuardPorts ports() {

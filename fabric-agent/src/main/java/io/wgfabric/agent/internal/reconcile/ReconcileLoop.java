@@ -427,7 +427,9 @@ public final class ReconcileLoop {
     private void handleRoaming(InterfaceSnapshot observed) {
         RoamingDetector.Change change =
                 roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt());
-        if (change != RoamingDetector.Change.NONE) {
+        if (change == RoamingDetector.Change.ENDPOINTS) {
+            reporter.onAddressChange(/* reconnect= */ false);
+        } else if (change != RoamingDetector.Change.NONE) {
             boolean reconnect = change == RoamingDetector.Change.MANAGER_CONNECTIONS;
             tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
             paths.onAddressChange(reconnect);

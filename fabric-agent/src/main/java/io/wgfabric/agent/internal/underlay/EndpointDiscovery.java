@@ -6,6 +6,8 @@ import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EndpointDiscovery {
 
+    private final Predicate<Address> isHostAddress;
     private List<Endpoint> relayObservations = List.of();
     private @Nullable NodeEndpoints candidate;
+
+    /** @param isHostAddress matches all addresses of this host, including those that it does not advertise */
+    public EndpointDiscovery(Predicate<Address> isHostAddress) {
+        this.isHostAddress = isHostAddress;
+    }
 
     /** Sets this node's endpoint as each relay sees it. Two of them reveal the NAT type (RFC 5780). */
     public void setRelayObservations(List<Endpoint> endpoints) {
@@ -32,7 +40,11 @@ public final class EndpointDiscovery {
             List<Address> localAddresses, WireGuardPorts ports, boolean detectNat, NodeEndpoints published) {
         NodeEndpoints.ReflexiveCandidate reflexive =
                 detectNat ? reflexive(localAddresses, published.reflexive()) : null;
-        NodeEndpoints current = new NodeEndpoints(localAddresses, ports.main(), ports.spare(), reflexive);
+        // With a multipath route, each lookup may put another source address first.
+        List<Address> addresses = Set.copyOf(localAddresses).equals(Set.copyOf(published.addresses()))
+                ? published.addresses()
+                : localAddresses;
+        NodeEndpoints current = new NodeEndpoints(addresses, ports.main(), ports.spare(), reflexive);
         boolean confirmed = current.equals(candidate);
         candidate = current;
         return confirmed && !current.equals(published) ? Optional.of(current) : Optional.empty();
@@ -52,7 +64,8 @@ public final class EndpointDiscovery {
             return published;
         }
         List<Endpoint> external = relayObservations.stream()
-                .filter(observed -> !localAddresses.contains(observed.address()))
+                .filter(observed ->
+                        !localAddresses.contains(observed.address()) && !isHostAddress.test(observed.address()))
                 .toList();
         if (external.isEmpty()) {
             return null;

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
-import io.wgfabric.protocol.internal.system.InterfaceClassifier;
+import io.wgfabric.protocol.internal.system.HostAddress;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the non-overlay subnets of this host. One thread may refresh it at a time; any thread may read it. */
@@ -101,14 +100,12 @@ public final class LocalNetworkMonitor {
     }
 
     /** Returns the current addresses of this host, except those on the overlay and on container networks. */
-    public Set<Address> addresses() {
+    public List<HostAddress> addresses() {
         Set<String> overlayInterfaces =
                 interfaceName == null ? Set.of() : new HostResources(interfaceName).wireGuardInterfaces();
-        return LocalSubnets.attached().stream()
-                .filter(entry -> !overlayInterfaces.contains(entry.interfaceName())
-                        && !InterfaceClassifier.isContainerNetwork(entry.interfaceName()))
-                .map(LocalSubnets.AttachedAddress::address)
-                .collect(Collectors.toUnmodifiableSet());
+        return HostAddress.list().stream()
+                .filter(own -> !overlayInterfaces.contains(own.interfaceName()))
+                .toList();
     }
 
     public Set<Prefix> attached() {

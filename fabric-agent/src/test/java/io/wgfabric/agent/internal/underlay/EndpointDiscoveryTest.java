@@ -18,7 +18,9 @@ class EndpointDiscoveryTest {
     private static final List<Address> LOCAL = List.of(Address.parse("10.0.0.2"));
     private static final NodeEndpoints PUBLISHED = new NodeEndpoints(LOCAL, 51820, 51821);
 
-    private final EndpointDiscovery discovery = new EndpointDiscovery();
+    private static final Address DEPRECATED = Address.parse("2001:db8::2");
+
+    private final EndpointDiscovery discovery = new EndpointDiscovery(DEPRECATED::equals);
 
     private void observe(String... endpoints) {
         discovery.setRelayObservations(Stream.of(endpoints).map(Endpoint::parse).toList());
@@ -33,6 +35,12 @@ class EndpointDiscoveryTest {
     @Test
     void nodeObservedAtLocalAddressIsNotBehindNat() {
         observe("10.0.0.2:51820");
+        assertTrue(confirmed(PUBLISHED).isEmpty());
+    }
+
+    @Test
+    void nodeObservedAtUnadvertisedAddressIsNotBehindNat() {
+        observe("[" + DEPRECATED + "]:51820");
         assertTrue(confirmed(PUBLISHED).isEmpty());
     }
 

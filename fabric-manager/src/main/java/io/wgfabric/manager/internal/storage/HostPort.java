@@ -1,17 +1,11 @@
 package io.wgfabric.manager.internal.storage;
 
-import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.util.Collections;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** A host and port, parsed from {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}. */
 public record HostPort(String host, int port) {
@@ -41,50 +35,15 @@ public record HostPort(String host, int port) {
 
     public static List<Address> resolveAll(String host) throws IOException {
         try {
-            return UnderlayAddressFinder.resolve(host).stream()
-                    .limit(ClusterLimits.MAX_ENDPOINTS)
-                    .toList();
+            return UnderlayAddressFinder.limit(UnderlayAddressFinder.resolve(host));
         } catch (UnknownHostException e) {
             throw new IOException("cannot resolve host '" + host + "'; pass an IP address to --advertise", e);
         }
     }
 
-    /**
-     * Returns the local address that other hosts are most likely to reach. That is the source address of the default
-     * route, or else the first address of an interface that is up, or else loopback.
-     */
+    /** Returns {@link UnderlayAddressFinder#defaultAddress}, or loopback if there is none. */
     public static String detectLocalAddress() {
-        // These addresses are reserved for documentation (RFC 5737, RFC 3849), so only a default route leads to them.
-        return Stream.of("192.0.2.1:9", "[2001:db8::1]:9")
-                .flatMap(endpoint -> UnderlayAddressFinder.route(endpoint).stream())
-                .map(UnderlayAddressFinder.Route::source)
-                .filter(source -> !source.isLoopbackAddress() && !source.isLinkLocalAddress())
-                .map(source -> Address.of(source).toString())
-                .findFirst()
-                .orElseGet(HostPort::firstInterfaceAddress);
-    }
-
-    private static String firstInterfaceAddress() {
-        try {
-            return NetworkInterface.networkInterfaces()
-                    .filter(HostPort::isUp)
-                    .flatMap(networkInterface -> Collections.list(networkInterface.getInetAddresses()).stream())
-                    .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
-                    .sorted((a, b) -> Boolean.compare(a instanceof Inet6Address, b instanceof Inet6Address))
-                    .map(address -> Address.of(address).toString())
-                    .findFirst()
-                    .orElse("127.0.0.1");
-        } catch (SocketException e) {
-            return "127.0.0.1";
-        }
-    }
-
-    private static boolean isUp(NetworkInterface networkInterface) {
-        try {
-            return networkInterface.isUp() && !networkInterface.isPointToPoint() && !networkInterface.isLoopback();
-        } catch (SocketException e) {
-            return false;
-        }
+        return UnderlayAddressFinder.defaultAddress().map(Address::toString).orElse("127.0.0.1");
     }
 
     @Override

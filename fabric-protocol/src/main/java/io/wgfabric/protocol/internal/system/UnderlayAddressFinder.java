@@ -13,12 +13,13 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.LinkedHashSet;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +31,15 @@ public final class UnderlayAddressFinder {
 
     private static final int MAX_ADDRESSES_PER_FAMILY = 8;
 
+    /** The port of the discard service (RFC 863). No packet is sent to it. */
+    private static final int DISCARD_PORT = 9;
+
     private UnderlayAddressFinder() {}
 
     /**
      * Returns the addresses to advertise, best first. These are the configured address if there is one, or else the
-     * source addresses used to reach the managers followed by the host's other global addresses.
+     * source addresses used to reach the managers followed by the host's other global addresses. Those include a
+     * temporary address only while the host sends from it, which a peer must know to open its own firewall.
      *
      * @param advertise a host name or address, or null
      * @param managers {@code HOST:PORT} of each manager, or of its proxy
@@ -43,14 +48,94 @@ public final class UnderlayAddressFinder {
      */
     public static List<Address> discover(
             @Nullable String advertise, List<String> managers, Predicate<Address> isOverlay) throws IOException {
-        Collection<Address> addresses = advertise == null ? localAddresses(managers) : resolve(advertise);
-        return addresses.stream()
-                .filter(isOverlay.negate())
-                .limit(ClusterLimits.MAX_ENDPOINTS)
+        if (advertise != null) {
+            return limit(resolve(advertise).stream().filter(isOverlay.negate()).toList());
+        }
+        List<Address> sources = managers.stream()
+                .flatMap(manager -> route(manager).stream())
+                .map(route -> Address.of(route.source()))
+                .filter(source -> !source.isLoopback() && !isOverlay.test(source))
+                .toList();
+        List<HostAddress> others = HostAddress.list().stream()
+                .filter(own -> !own.tunnel() && !own.deprecated() && !isOverlay.test(own.address()))
+                .filter(own -> !own.temporary() || isSourceInItsSubnet(own.address()))
+                .toList();
+        return select(sources, others);
+    }
+
+    /** Returns the addresses that fit a node's endpoints, in their order. Each family gets an equal share. */
+    public static List<Address> limit(List<Address> addresses) {
+        return retainFirst(addresses, interleave(addresses, Address::isV4));
+    }
+
+    /**
+     * Returns the addresses that fit a node's endpoints, in their order. The sources come first. The families share the
+     * remaining places equally, as do the interfaces within a family.
+     */
+    static List<Address> select(List<Address> sources, List<HostAddress> others) {
+        List<HostAddress> ranked = interleave(
+                interleave(
+                        others,
+                        own -> List.of(own.interfaceName(), own.address().isV4())),
+                own -> own.address().isV4());
+        return retainFirst(concat(sources, others), concat(sources, ranked));
+    }
+
+    private static List<Address> concat(List<Address> first, List<HostAddress> second) {
+        return Stream.concat(first.stream(), second.stream().map(HostAddress::address))
                 .toList();
     }
 
-    /** Resolves the host of an endpoint. A placeholder for this host is replaced with the host's global addresses. */
+    private static List<Address> retainFirst(List<Address> addresses, List<Address> ranked) {
+        List<Address> retained =
+                ranked.stream().distinct().limit(ClusterLimits.MAX_ENDPOINTS).toList();
+        return addresses.stream().filter(retained::contains).distinct().toList();
+    }
+
+    /** Returns the first item of each group, then the second of each, and so on. */
+    private static <T> List<T> interleave(List<T> items, Function<T, Object> group) {
+        Map<Object, Integer> counts = new HashMap<>();
+        Map<Integer, List<T>> rounds = new TreeMap<>();
+        for (T item : items) {
+            int round = counts.merge(group.apply(item), 1, Integer::sum);
+            rounds.computeIfAbsent(round, key -> new ArrayList<>()).add(item);
+        }
+        return rounds.values().stream().flatMap(List::stream).toList();
+    }
+
+    private static boolean isSourceInItsSubnet(Address own) {
+        byte[] neighbor = own.bytes();
+        neighbor[neighbor.length - 1] ^= 1;
+        return route(Address.of(neighbor).toInetAddress(), DISCARD_PORT)
+                .filter(route -> Address.of(route.source()).equals(own))
+                .isPresent();
+    }
+
+    /**
+     * Returns the lasting address at which other hosts are most likely to reach this one. That is the source address of
+     * the default route, or the stable address in its subnet if it is temporary. Without a default route, it is the
+     * first stable address, preferably IPv4.
+     */
+    public static Optional<Address> defaultAddress() {
+        // These addresses are reserved for documentation (RFC 5737, RFC 3849), so only a default route leads to them.
+        Stream<Address> sources = Stream.of("192.0.2.1:9", "[2001:db8::1]:9")
+                .flatMap(endpoint -> route(endpoint).stream())
+                .map(Route::source)
+                .filter(source -> !source.isLoopbackAddress() && !source.isLinkLocalAddress())
+                .map(source -> stableAddressFor(Address.of(source)));
+        return sources.findFirst()
+                .or(() -> stableAddresses().stream().min(Comparator.comparing(address -> !address.isV4())));
+    }
+
+    private static Address stableAddressFor(Address source) {
+        return HostAddress.list().stream()
+                .filter(own -> own.address().equals(source))
+                .flatMap(own -> stableAddresses().stream().filter(own.range()::contains))
+                .findFirst()
+                .orElse(source);
+    }
+
+    /** Resolves the host of an endpoint. A placeholder for this host is replaced with the host's stable addresses. */
     public static List<Address> resolve(String endpoint) throws UnknownHostException {
         String host = hostOf(endpoint);
         List<Address> resolved = Stream.of(InetAddress.getAllByName(host))
@@ -59,7 +144,7 @@ public final class UnderlayAddressFinder {
                 .toList();
         boolean isPlaceholder =
                 resolved.equals(List.of(OWN_NAME_PLACEHOLDER)) && !host.equals(OWN_NAME_PLACEHOLDER.toString());
-        List<Address> own = isPlaceholder ? globalAddresses() : List.of();
+        List<Address> own = isPlaceholder ? stableAddresses() : List.of();
         return own.isEmpty() ? resolved : own;
     }
 
@@ -80,18 +165,6 @@ public final class UnderlayAddressFinder {
         } catch (UnknownHostException e) {
             return Optional.empty();
         }
-    }
-
-    private static Set<Address> localAddresses(List<String> managers) {
-        Set<Address> addresses = new LinkedHashSet<>();
-        for (String manager : managers) {
-            route(manager)
-                    .map(Route::source)
-                    .filter(source -> !source.isLoopbackAddress())
-                    .ifPresent(source -> addresses.add(Address.of(source)));
-        }
-        addresses.addAll(globalAddresses());
-        return addresses;
     }
 
     /** A destination, and the source address that the routing table selects for it. */
@@ -143,27 +216,11 @@ public final class UnderlayAddressFinder {
         return hasPort ? hostAndPort.substring(0, colon) : hostAndPort;
     }
 
-    /** Returns the global addresses of the interfaces that are up, except tunnels and container networks. */
-    private static List<Address> globalAddresses() {
-        List<Address> addresses = new ArrayList<>();
-        try {
-            for (NetworkInterface link : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-                if (!link.isUp()
-                        || link.isLoopback()
-                        || isTunnel(link)
-                        || InterfaceClassifier.isContainerNetwork(link.getName())) {
-                    continue;
-                }
-                for (InetAddress address : Collections.list(link.getInetAddresses())) {
-                    if (!address.isLinkLocalAddress() && !address.isMulticastAddress()) {
-                        addresses.add(Address.of(address));
-                    }
-                }
-            }
-        } catch (SocketException e) {
-            // Return the addresses found so far.
-        }
-        return addresses;
+    private static List<Address> stableAddresses() {
+        return HostAddress.list().stream()
+                .filter(own -> own.isStable() && !own.tunnel())
+                .map(HostAddress::address)
+                .toList();
     }
 
     /** Returns whether a network interface is a tunnel. That means point-to-point, or TUN/TAP as in layer 2 VPNs. */
