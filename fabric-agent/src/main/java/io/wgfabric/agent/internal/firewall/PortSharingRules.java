@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 /**
  * Lets the agent send and receive on WireGuard's UDP ports, which a second socket cannot bind. What the agent sends from
  * its own port leaves with WireGuard's. What arrives at WireGuard's port and matches the {@link SharedPorts} is delivered to
- * the agent's. Connection tracking and the host's firewall see only WireGuard's port. Not thread-safe.
+ * the agent's. Connection tracking and the host's firewall see only WireGuard's port.
+ *
+ * <p>The packets between WireGuard and the agent's loopback sockets are not tracked. A rule that masquerades on all
+ * interfaces would otherwise give them the address of another interface. Not thread-safe.
  */
 public final class PortSharingRules {
 
@@ -49,7 +52,7 @@ public final class PortSharingRules {
 
     private static NftablesRuleset render(SharedPorts ports) {
         NftablesTable rules = new NftablesTable();
-        NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING);
+        NftablesTable.Chain output = outputChain(rules, ports);
         NftablesTable.Chain input = rules.hook("input", AFTER_FILTERS);
         ports.agentPorts().forEach((wireGuard, agent) -> {
             // The checksums of a batch are computed later, so a raw write must leave them alone
@@ -68,7 +71,7 @@ public final class PortSharingRules {
      */
     private static NftablesRuleset renderWithNat(SharedPorts ports) {
         NftablesTable rules = new NftablesTable();
-        NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING).add("oifname \"lo\" accept");
+        NftablesTable.Chain output = outputChain(rules, ports).add("oifname \"lo\" accept");
         NftablesTable.Chain prerouting =
                 rules.hook("prerouting", BEFORE_TRACKING).add("iifname \"lo\" accept");
         NftablesTable.Chain source =
@@ -85,6 +88,14 @@ public final class PortSharingRules {
             destination.add("udp dport " + wireGuard + zone + " redirect to :" + agent);
         });
         return rules.build();
+    }
+
+    private static NftablesTable.Chain outputChain(NftablesTable rules, SharedPorts ports) {
+        NftablesTable.Chain loopback = rules.chain("loopback");
+        for (int port : ports.agentPorts().keySet()) {
+            loopback.add("udp sport " + port + " notrack").add("udp dport " + port + " notrack");
+        }
+        return rules.hook("output", BEFORE_TRACKING).add("ip daddr 127.0.0.1 jump " + loopback.name());
     }
 
     private static Stream<String> forAgent(int wireGuardPort, SharedPorts ports) {
