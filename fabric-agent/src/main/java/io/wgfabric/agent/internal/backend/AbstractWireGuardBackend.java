@@ -265,6 +265,11 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
     @Override
     public final void applyRouting(RouteConfig config) {
+        applyRules(config);
+        ownInterfaces.forEach(iproute::restoreLooseRpFilter);
+    }
+
+    private void applyRules(RouteConfig config) {
         long generation = monitor.routingGeneration();
         AppliedRouting last = appliedRouting;
         long now = System.nanoTime();

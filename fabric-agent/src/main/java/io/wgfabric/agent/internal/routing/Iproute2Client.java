@@ -8,7 +8,10 @@ import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,6 +35,8 @@ public final class Iproute2Client {
     private static final String LOOSE_RP_FILTER_SCRIPT =
             "conf=/proc/sys/net/ipv4/conf; { echo 2 > \"$conf/$0/rp_filter\"; } 2>/dev/null"
                     + " || cat \"$conf/$0/rp_filter\" \"$conf/all/rp_filter\"";
+
+    private static final int STRICT_RP_FILTER = 1;
 
     private static final int MAIN_METRIC = 1000;
     private static final int SPARE_METRIC = 500;
@@ -221,6 +226,26 @@ public final class Iproute2Client {
             throw new NetworkConfigException("the reverse path filter of " + name
                     + " is strict and /proc/sys is not writable: set net.ipv4.conf.all.rp_filter=2 on this host");
         }
+    }
+
+    /**
+     * Like {@link #setLooseRpFilter}, if another program has made the filter strict. udev applies the host's sysctl
+     * settings to each new interface, and {@code sysctl --system} to all. Starts no process otherwise.
+     */
+    public void restoreLooseRpFilter(String name) {
+        try {
+            // The higher of the two values applies.
+            if (Math.max(rpFilter(name), rpFilter("all")) == STRICT_RP_FILTER) {
+                setLooseRpFilter(name);
+            }
+        } catch (IOException e) {
+            // The interface does not exist.
+        }
+    }
+
+    private static int rpFilter(String name) throws IOException {
+        return Integer.parseInt(Files.readAllLines(Path.of("/proc/sys/net/ipv4/conf", name, "rp_filter"))
+                .get(0));
     }
 
     /** Applies route changes in order. {@code names} holds the names of the main and spare interfaces. */

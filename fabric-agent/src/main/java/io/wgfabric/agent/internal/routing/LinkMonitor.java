@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
-/** Watches interfaces, addresses, routes and routing rules with {@code ip monitor}. Not thread-safe. */
+/** Watches interfaces, their sysctls, addresses, routes and routing rules with {@code ip monitor}. Not thread-safe. */
 public final class LinkMonitor {
     /** Indicates that interface changes cannot be detected reliably right now. Returned by {@link #generation}. */
     public static final long UNAVAILABLE = -1;
@@ -19,6 +19,8 @@ public final class LinkMonitor {
 
     /** Matches events for a global-scope address on any interface. */
     private static final Pattern ADDRESS_EVENT = Pattern.compile("^(?:Deleted )?\\d+: .* inet6? .* scope global.*");
+
+    private static final Pattern FORWARDING_DISABLED = Pattern.compile("^inet6? \\S+ forwarding off.*");
 
     private static final int NETLINK_PORT = 2;
     private static final int NETLINK_GROUPS = 3;
@@ -31,7 +33,7 @@ public final class LinkMonitor {
     private boolean subscribed;
 
     public LinkMonitor(ProcessRunner runner, List<String> names) {
-        process = new SystemEventMonitor(runner, "ip monitor link address route rule", this::onEvent);
+        process = new SystemEventMonitor(runner, "ip monitor link address route rule netconf", this::onEvent);
         this.names = List.copyOf(names);
     }
 
@@ -70,7 +72,8 @@ public final class LinkMonitor {
         } else if (names.stream().anyMatch(line::contains)) {
             linkChanges.incrementAndGet();
             listener.run();
-        } else if (ADDRESS_EVENT.matcher(line).matches()) {
+        } else if (ADDRESS_EVENT.matcher(line).matches()
+                || FORWARDING_DISABLED.matcher(line).matches()) {
             listener.run();
         }
     }
