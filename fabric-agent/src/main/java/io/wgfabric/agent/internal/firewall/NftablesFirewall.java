@@ -1,5 +1,7 @@
 package io.wgfabric.agent.internal.firewall;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.agent.internal.system.ProcessRunner;
@@ -29,6 +31,9 @@ public final class NftablesFirewall {
     private static final Logger LOGGER = System.getLogger(NftablesFirewall.class.getName());
     private static final String NFT = "nft";
     private static final int MAX_MONITOR_LINES = 5_000;
+
+    /** Matches an error of nft, and the start of the rule that it prints on the next line. */
+    private static final Pattern RULE_ERROR = Pattern.compile("\\S+ Error: (.*)\\n\\s*(.{1,80})");
 
     /** How long a new monitor may need to subscribe, which it does not announce. */
     private static final int MONITOR_START_SECONDS = 5;
@@ -240,13 +245,19 @@ public final class NftablesFirewall {
     private String replace(String table, NftablesRuleset rules) {
         String name = rules.qualify(table);
         ProcessRunner.Result result = run("table " + name + "\ndelete table " + name + "\n" + rules.create(table, ""));
-        String error = result.isSuccess()
-                ? ""
-                : LOAD_ERROR_PREFIX + result.stderr().lines().findFirst().orElse(result.errorMessage());
+        String error = result.isSuccess() ? "" : LOAD_ERROR_PREFIX + describeError(result);
         if (!result.isSuccess() && loggedErrors.add(error)) {
             LOGGER.log(Level.WARNING, error);
         }
         return error;
+    }
+
+    /** Quotes the rejected rule, because nft reports a missing kernel module only as "No such file or directory". */
+    private static String describeError(ProcessRunner.Result result) {
+        Matcher error = RULE_ERROR.matcher(result.stderr());
+        return error.lookingAt()
+                ? error.group(1) + ", in '" + error.group(2) + "'"
+                : result.stderr().lines().findFirst().orElse(result.errorMessage());
     }
 
     private ProcessRunner.Result run(String transaction) {

@@ -346,7 +346,8 @@ class PacketFilterTest {
         NftablesRuleset invalidRules = chain("in", "no such words drop");
         NftablesFirewall firewall = firewall(testbed.add("a"));
         String error = firewall.apply("refused", invalidRules);
-        assertTrue(error.startsWith("nft failed to load the firewall rules: "), error);
+        assertTrue(error.startsWith("nft failed to load the firewall rules: syntax error"), error);
+        assertTrue(error.endsWith(", in 'no such words drop'"), error);
         assertEquals("", firewall.apply("taken", validRules));
         assertEquals(error, firewall.apply("refused", invalidRules));
         assertEquals("", firewall.apply("taken", validRules));
