@@ -128,6 +128,11 @@ final class Doctor {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostPrerequisiteChecks.checkPrograms(capabilities));
             findings.add(HostPrerequisiteChecks.checkNftables(NftablesFirewall.isInstalled()));
+            findings.addAll(HostPrerequisiteChecks.checkConnectionTracking(
+                    HostFactsCollector.sysctl(HostPrerequisiteChecks.CONNTRACK_COUNT)
+                            .orElse(0),
+                    HostFactsCollector.sysctl(HostPrerequisiteChecks.CONNTRACK_MAX)
+                            .orElse(0)));
             if (!capabilities.hasKernelSupport()
                     && capabilities.hasIp()
                     && capabilities.hasUserspace()

@@ -91,16 +91,21 @@ final class HostFactsCollector {
         SortedMap<String, Integer> limits = new TreeMap<>();
         for (String family : List.of("ipv4", "ipv6")) {
             String sysctl = "net." + family + ".neigh.default.gc_thresh3";
-            try {
-                // Read the file in one call, because the kernel does not support partial reads.
-                String text = Files.readAllLines(PROC_SYS.resolve(sysctl.replace('.', '/')))
-                        .get(0);
-                limits.put(sysctl, Integer.parseInt(text.strip()));
-            } catch (IOException | NumberFormatException e) {
-                limits.remove(sysctl);
-            }
+            sysctl(sysctl).ifPresent(limit -> limits.put(sysctl, limit));
         }
         return limits;
+    }
+
+    /** Returns the value of a numeric sysctl, or empty if this host does not have it. */
+    static Optional<Integer> sysctl(String name) {
+        try {
+            // Read the file in one call, because the kernel does not support partial reads.
+            String text =
+                    Files.readAllLines(PROC_SYS.resolve(name.replace('.', '/'))).get(0);
+            return Optional.of(Integer.parseInt(text.strip()));
+        } catch (IOException | NumberFormatException e) {
+            return Optional.empty();
+        }
     }
 
     static List<FileMode> fileModes(List<Path> paths) throws IOException {

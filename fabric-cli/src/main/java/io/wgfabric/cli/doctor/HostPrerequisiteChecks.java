@@ -27,6 +27,14 @@ final class HostPrerequisiteChecks {
      */
     static final int REQUIRED_INOTIFY_INSTANCES = 2;
 
+    static final String CONNTRACK_COUNT = "net.netfilter.nf_conntrack_count";
+    static final String CONNTRACK_MAX = "net.netfilter.nf_conntrack_max";
+
+    private static final int HIGH_CONNTRACK_PERCENT = 75;
+
+    /** The fill level that counts as full. Entries expire all the time, so an overflowing table is often just below. */
+    private static final int FULL_CONNTRACK_PERCENT = 98;
+
     private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS =
             EnumSet.range(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_EXECUTE);
     private static final Set<PosixFilePermission> NON_OWNER_WRITE =
@@ -169,6 +177,25 @@ final class HostPrerequisiteChecks {
                 .map(limit -> " " + limit.getKey() + "=" + 2 * nodes)
                 .collect(Collectors.joining());
         return List.of(remedy.isEmpty() ? ok("limits", message) : warning("limits", message, "sysctl -w" + remedy));
+    }
+
+    /** Checks the fill level of the connection tracking table. A limit of 0 means that it has none, or does not exist. */
+    static List<DiagnosticResult> checkConnectionTracking(int count, int limit) {
+        if (limit == 0) {
+            return List.of();
+        }
+        String message = "the connection tracking table has " + count + " of " + limit + " entries";
+        long percent = 100L * count / limit;
+        if (percent < HIGH_CONNTRACK_PERCENT) {
+            return List.of(ok("conntrack", message));
+        }
+        String remedy = "run 'sysctl -w " + CONNTRACK_MAX + "=" + 4L * limit
+                + "' now and at every boot, or exempt this host's busiest ports with a notrack rule";
+        String effect = " drops new connections, also outside the overlay";
+        return List.of(
+                percent < FULL_CONNTRACK_PERCENT
+                        ? warning("conntrack", message + "; when it is full, this host" + effect, remedy)
+                        : failed("conntrack", message + ", so this host" + effect, remedy));
     }
 
     static DiagnosticResult checkDisk(Path directory, long freeBytes) {

@@ -209,6 +209,16 @@ class HostPrerequisiteChecksTest {
     }
 
     @Test
+    void reportsFillLevelOfConnectionTrackingTable() {
+        Map.of(0, Severity.OK, 749, Severity.OK, 750, Severity.WARNING, 990, Severity.FAILED)
+                .forEach((count, severity) -> assertSeverity(
+                        severity,
+                        HostPrerequisiteChecks.checkConnectionTracking(count, 1000)
+                                .get(0)));
+        assertEquals(List.of(), HostPrerequisiteChecks.checkConnectionTracking(0, 0));
+    }
+
+    @Test
     void probesLocalHost() throws Exception {
         assertEquals(2, HostFactsCollector.availableInotifyInstances(2));
         assertTrue(HostFactsCollector.privileges().uid() >= 0);
