@@ -19,7 +19,7 @@ public final class DnsRedirectRules {
     private static final String QUERY = "meta l4proto { tcp, udp } th dport 53";
 
     /** Matches if any socket would receive the packet. */
-    private static final String HAS_LISTENER = "socket transparent { 0, 1 }";
+    static final String HAS_LISTENER = "socket transparent { 0, 1 }";
 
     /** The hook priority after destination NAT (-100), with which a container engine publishes a DNS server's port. */
     private static final int AFTER_PUBLISHED_PORTS = -80;

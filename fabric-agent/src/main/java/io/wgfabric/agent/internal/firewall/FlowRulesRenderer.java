@@ -41,8 +41,8 @@ final class FlowRulesRenderer {
     /** The hook priority after the packet filter, its process-owned copy and the host's usual firewall. */
     private static final int AFTER_FILTERS = 120;
 
-    private static final int MAX_FLOWS = 12_000;
-    private static final int MAX_SOURCES = 6_000;
+    static final int MAX_FLOWS = 12_000;
+    static final int MAX_SOURCES = 6_000;
 
     /** The flows that a window accepts from outside the pools, where a router can choose any source address. */
     private static final int MAX_SUBNET_FLOWS = 2_000;

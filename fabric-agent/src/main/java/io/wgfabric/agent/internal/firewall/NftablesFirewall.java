@@ -104,6 +104,17 @@ public final class NftablesFirewall {
         return ProcessRunner.locate(NFT) != null;
     }
 
+    ProcessRunner runner() {
+        return runner;
+    }
+
+    /** Returns whether the kernel would accept a table with these rules. Changes nothing. */
+    boolean supports(String table, NftablesRuleset rules) {
+        byte[] commands = rules.create(table, "").getBytes(StandardCharsets.US_ASCII);
+        return isInstalled()
+                && runner.run(List.of(NFT, "--check", "-f", "-"), commands).isSuccess();
+    }
+
     /** Sets the listener to call, on any thread, when another program changes this host's nftables ruleset. */
     public void onChange(Runnable newListener) {
         listener = newListener;

@@ -5,6 +5,7 @@ import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -33,6 +34,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
     private record Filter(PacketFilter.Config config, NftablesRuleset rules) {}
 
     private final NftablesFirewall firewall;
+    private final FlowtableGuard flowtables;
     private final String interfaceName;
     private final String table;
 
@@ -74,7 +76,11 @@ final class NftablesFlowRecorder implements FlowRecorder {
     private long traces;
     private long replacements;
 
-    NftablesFlowRecorder(NftablesFirewall firewall, String interfaceName, String table) {
+    /** Whether the last window may have had offloaded connections. Their further packets announce no flow. */
+    private volatile boolean hasOffloaded;
+
+    NftablesFlowRecorder(NftablesFirewall firewall, FlowtableGuard flowtables, String interfaceName, String table) {
+        this.flowtables = flowtables;
         this.firewall = firewall;
         this.interfaceName = interfaceName;
         this.table = table;
@@ -150,6 +156,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
     public boolean hasFlows() {
         return filter != null
                 && (extended == null
+                        || hasOffloaded
                         || traces != firewall.traceCount()
                         || replacements != firewall.replacements(table));
     }
@@ -174,13 +181,27 @@ final class NftablesFlowRecorder implements FlowRecorder {
                 isReadable && replacements == firewall.replacements(table) ? inherited : inherited.plus(Window.LOST);
         replacements = firewall.replacements(table);
         inherited = Window.EMPTY;
+        boolean hasFlowtable = flowtables.hasFlowtable();
+        hasOffloaded = hasFlowtable;
         return () -> {
             try {
-                return isReadable ? earlier.plus(readBuffer(ended, current)) : earlier;
+                Window recorded = isReadable ? earlier.plus(readBuffer(ended, current)) : earlier;
+                return hasFlowtable ? withOffloaded(recorded, current) : recorded;
             } finally {
                 unread.remove(ended);
             }
         };
+    }
+
+    /** Adds the flows whose packets have all bypassed the rules. */
+    private Window withOffloaded(Window recorded, Filter current) {
+        Window offloaded = read(() -> flowtables.offloadedFlows(current.config()));
+        hasOffloaded = !offloaded.isEmpty();
+        Set<Flow> added = new HashSet<>(offloaded.flows());
+        for (Flow flow : recorded.flows()) {
+            added.remove(new Flow(flow.source(), flow.destination(), flow.protocol(), flow.port(), flow.allowed(), 0));
+        }
+        return recorded.plus(new Window(List.copyOf(added), offloaded.overflows(), offloaded.lost(), null));
     }
 
     private void switchBuffers() {

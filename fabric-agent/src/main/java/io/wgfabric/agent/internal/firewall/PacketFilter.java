@@ -16,17 +16,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The filter is installed even if there is no policy. This also keeps connection tracking active, so that a later
  * policy knows which side opened each connection. Every packet is checked, so removing a rule cuts established
- * connections. Not thread-safe, except {@link #drops}.
+ * connections. A {@link FlowtableGuard} cuts those whose packets bypass the rules. Not thread-safe, except {@link #drops}.
  */
 public final class PacketFilter {
 
     private final String interfaceName;
+    private final NftablesFirewall firewall;
+    private final String table;
     private final DropStatistics drops;
+    private final FlowtableGuard flowtables;
     private final NftablesFlowRecorder flows;
 
     private @Nullable Config config;
     private HostInterfaces host = HostInterfaces.NONE;
     private @Nullable NftablesRuleset rules;
+
+    /** Whether the kernel is known to accept the rules of the {@link ConnectionTrackingRenderer}. */
+    private boolean overridesNotrack;
 
     /**
      * The destinations that a node serves, and who may connect to them.
@@ -85,24 +91,27 @@ public final class PacketFilter {
     /** @param interfaceName the name of the node's main interface */
     public PacketFilter(NftablesFirewall firewall, String interfaceName) {
         this.interfaceName = interfaceName;
-        String table = new HostResources(interfaceName).table(Table.PACKET_FILTER);
+        this.firewall = firewall;
+        table = new HostResources(interfaceName).table(Table.PACKET_FILTER);
         drops = new DropStatistics(firewall, table);
-        flows = new NftablesFlowRecorder(firewall, interfaceName, table);
+        flowtables = new FlowtableGuard(firewall);
+        flows = new NftablesFlowRecorder(firewall, flowtables, interfaceName, table);
     }
 
     /**
      * Installs the filter rules, or restores them if another program has removed them.
      *
-     * @return the reason why the rules are not active; empty if they are
+     * @return the reason why the rules are not enforced; empty if they are
      */
     public String apply(Config newConfig, HostInterfaces newHost) {
-        if (rules == null || !newConfig.equals(config) || !newHost.equals(host)) {
-            rules = PacketFilterRenderer.render(interfaceName, newConfig, newHost);
-            config = newConfig;
-            host = newHost;
-        }
         try {
-            return flows.apply(newConfig, rules);
+            if (rules == null || !newConfig.equals(config) || !newHost.equals(host)) {
+                rules = render(newConfig, newHost);
+                config = newConfig;
+                host = newHost;
+            }
+            String error = flows.apply(newConfig, rules);
+            return error.isEmpty() ? flowtables.enforce(newConfig, newHost, firewall.replacements(table)) : error;
         } catch (NetworkConfigException e) {
             if (Thread.currentThread().isInterrupted()) {
                 // The agent is stopping, which must leave the tunnel up.
@@ -110,6 +119,14 @@ public final class PacketFilter {
             }
             return NftablesFirewall.LOAD_ERROR_PREFIX + e.getMessage();
         }
+    }
+
+    private NftablesRuleset render(Config newConfig, HostInterfaces newHost) {
+        NftablesRuleset filter = PacketFilterRenderer.render(interfaceName, newConfig, newHost);
+        overridesNotrack = overridesNotrack || firewall.supports(table + "_probe", ConnectionTrackingRenderer.PROBE);
+        return overridesNotrack
+                ? filter.extendedBy(ConnectionTrackingRenderer.render(interfaceName, newConfig))
+                : filter;
     }
 
     public DropStatistics drops() {

@@ -39,7 +39,11 @@ public final class PacketFilterRenderer {
      */
     private static final String MIDSTREAM = "0x20000000";
 
+    /** The bit in the connection mark by which {@link FlowtableGuard} finds what was forwarded from or to a tunnel. */
+    static final String FORWARDED = "0x10000000";
+
     static final String IS_SYN = "tcp flags & (syn | ack) == syn ";
+    private static final String MARK_FORWARDED = " ct mark set ct mark | " + FORWARDED;
     private static final String CHECK_REQUEST = "goto check_request";
     private static final String CHECK_REPLY = "goto check_reply";
     private static final String CHECK_OUTBOUND_REQUEST = "goto outbound_request";
@@ -95,6 +99,8 @@ public final class PacketFilterRenderer {
         table.hook("input", BEFORE_NAT)
                 .add("iifname " + overlay + " goto " + deliver().name());
         table.hook("forward", BEFORE_NAT)
+                .add("iifname " + overlay + MARK_FORWARDED)
+                .add("oifname " + overlay + MARK_FORWARDED)
                 .add("iifname " + overlay + " oifname != " + overlay + " goto "
                         + leaveOverlay().name())
                 .add("iifname != " + overlay + " oifname " + overlay + " goto "

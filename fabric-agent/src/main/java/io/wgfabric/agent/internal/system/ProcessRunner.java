@@ -5,6 +5,7 @@ import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -145,14 +147,32 @@ public final class ProcessRunner {
      * @throws NetworkConfigException if it is not installed, exceeds {@link #TIMEOUT}, or writes more than 16 MiB
      */
     public Result run(List<String> command, byte[] input) {
+        return run(command, input, null);
+    }
+
+    /**
+     * Runs a command whose output may be too large to keep, and passes each line to the consumer on this thread.
+     *
+     * @return the result, without standard output
+     * @throws NetworkConfigException if it is not installed, or exceeds {@link #TIMEOUT}
+     */
+    public Result forEachLine(List<String> command, Consumer<String> consumer) {
+        return run(command, NO_INPUT, consumer);
+    }
+
+    private Result run(List<String> command, byte[] input, @Nullable Consumer<String> lines) {
         Process process = start(command);
         CompletableFuture<?> watchdog = startWatchdog(process);
-        OutputCollector stdout = new OutputCollector(process.getInputStream(), MAX_OUTPUT_BYTES);
+        OutputCollector stdout = new OutputCollector(
+                lines == null ? process.getInputStream() : InputStream.nullInputStream(), MAX_OUTPUT_BYTES);
         OutputCollector stderr = new OutputCollector(process.getErrorStream(), MAX_ERROR_BYTES);
         stdout.start();
         stderr.start();
         try {
             writeInput(process, input);
+            if (lines != null) {
+                process.inputReader(StandardCharsets.UTF_8).lines().forEach(lines);
+            }
             if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) || watchdog.isDone()) {
                 throw new NetworkConfigException("'" + String.join(" ", command) + "' timed out after "
                         + TIMEOUT.toSeconds() + " s: the system is overloaded or unresponsive");
@@ -160,6 +180,8 @@ public final class ProcessRunner {
             byte[] output = stdout.awaitOutput(command);
             String errors = new String(stderr.awaitOutput(command), StandardCharsets.UTF_8);
             return new Result(process.exitValue(), output, errors);
+        } catch (UncheckedIOException e) {
+            throw new NetworkConfigException("cannot read the output of '" + String.join(" ", command) + "'", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new NetworkConfigException("interrupted while running '" + String.join(" ", command) + "'", e);

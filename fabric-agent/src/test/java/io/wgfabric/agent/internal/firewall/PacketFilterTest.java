@@ -258,13 +258,13 @@ class PacketFilterTest {
                     random.nextBoolean() ? List.of(PRINTER.toPrefix()) : List.of(),
                     random.nextInt(6) == 0 ? null : rules);
             assertEquals("", filter.apply(config, HostInterfaces.NONE));
-            assertEquals(
-                    "",
-                    firewall(replaced)
-                            .ensureLoaded(TABLE, PacketFilterRenderer.render("wgf0", config, HostInterfaces.NONE)));
+            NftablesRuleset base = PacketFilterRenderer.render("wgf0", config, HostInterfaces.NONE);
+            NftablesRuleset extended = base.extendedBy(ConnectionTrackingRenderer.render("wgf0", config));
+            assertEquals("", firewall(replaced).ensureLoaded(TABLE, extended));
+            assertEquals("", firewall(replaced).ensureLoaded("base", base));
 
-            Set<String> expected = objects(replaced, TABLE);
-            assertEquals(expected, objects(updated, TABLE), "round " + round);
+            assertEquals(objects(replaced, TABLE), objects(updated, TABLE), "round " + round);
+            Set<String> expected = objects(replaced, "base");
             await("the copy in round " + round)
                     .until(() -> objects(updated, TABLE + "_held").equals(expected));
             String current = updated.run("nft", "-a", "list", "table", "inet", TABLE)
