@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 public final class FirewallAllowRules {
     private static final Logger LOGGER = System.getLogger(FirewallAllowRules.class.getName());
     private static final Prefix CGNAT_RANGE = Prefix.parse("100.64.0.0/10");
-    static final List<String> IPTABLES_COMMANDS = List.of("iptables", "ip6tables");
     static final String DOCKER_CHAIN = "DOCKER-USER";
     private static final String TAILSCALE_CHAIN = "ts-input";
     private static final String FIREWALL_CMD = "firewall-cmd";
@@ -95,13 +94,11 @@ public final class FirewallAllowRules {
             LOGGER.log(
                     Level.WARNING, "Cannot update the firewalld zone of the overlay interfaces: {0}", e.getMessage());
         }
-        for (String program : IPTABLES_COMMANDS) {
-            if (ProcessRunner.locate(program) != null) {
-                try {
-                    apply(program, requirements);
-                } catch (NetworkConfigException e) {
-                    LOGGER.log(Level.DEBUG, "Cannot read or update the {0} rules: {1}", program, e.getMessage());
-                }
+        for (String program : IptablesVariants.inUse()) {
+            try {
+                apply(program, requirements);
+            } catch (NetworkConfigException e) {
+                LOGGER.log(Level.DEBUG, "Cannot read or update the {0} rules: {1}", program, e.getMessage());
             }
         }
         if (forwards) {
@@ -134,7 +131,7 @@ public final class FirewallAllowRules {
 
     private void apply(String program, Requirements requirements) {
         String listing = runner.run(program, "-w", "5", "-S").text();
-        boolean v4 = program.equals("iptables");
+        boolean v4 = program.startsWith("iptables");
         for (String change :
                 diff(listing, interfaces, requirements.forwards(), v4 ? requirements.pools() : List.of())) {
             List<String> command = new ArrayList<>(List.of(program, "-w", "5"));

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds host firewall chains that block overlay traffic. Reports only those that the agent cannot open automatically;
- * {@link FirewallAllowRules} handles the others. A blocking chain has a drop policy and no rule for the overlay
+ * Finds host firewall chains that block overlay traffic. Those that {@link FirewallAllowRules} has opened
+ * no longer do. A blocking chain has a drop policy and no rule for the overlay
  * interfaces. Each result includes a command that fixes it. Explicit drop rules are not detected.
  */
 public final class FirewallConflictDetector {
@@ -42,14 +42,15 @@ public final class FirewallConflictDetector {
 
         /** Returns whether an iptables rule accepts all packets that arrive on the named interface. */
         private boolean acceptsInterface(String rule, String name) {
-            return rule.startsWith("-A ")
-                    && rule.split(" ", 3)[1].toUpperCase(Locale.ROOT).contains(chain)
+            String owner = rule.startsWith("-A ") ? rule.split(" ", 3)[1].toUpperCase(Locale.ROOT) : "";
+            return (owner.contains(chain) || (this == FORWARD && owner.equals(FirewallAllowRules.DOCKER_CHAIN)))
                     && rule.contains("-i " + name + ' ')
                     && rule.endsWith("-j ACCEPT");
         }
 
-        private String iptablesCommand(String program, String name) {
-            return program + " -I " + chain + " -i " + name + " -j ACCEPT";
+        private Stream<String> iptablesCommands(String program, String name) {
+            return (this == INPUT ? Stream.of(" -i ") : Stream.of(" -i ", " -o "))
+                    .map(direction -> program + " -I " + chain + direction + name + " -j ACCEPT");
         }
 
         private Stream<String> ufwCommands(String name) {
@@ -76,11 +77,9 @@ public final class FirewallConflictDetector {
 
     static List<Conflict> find(Set<String> interfaces, ProcessRunner runner) {
         List<Conflict> conflicts = new ArrayList<>();
-        for (String program : FirewallAllowRules.IPTABLES_COMMANDS) {
-            if (ProcessRunner.locate(program) != null) {
-                conflicts.addAll(findInIptables(
-                        program, runner.run(program, "-w", "5", "-S").text(), interfaces));
-            }
+        for (String program : IptablesVariants.inUse()) {
+            conflicts.addAll(
+                    findInIptables(program, runner.run(program, "-w", "5", "-S").text(), interfaces));
         }
         if (NftablesFirewall.isInstalled()) {
             String chains = runner.run("nft", "list", "chains").text();
@@ -145,18 +144,16 @@ public final class FirewallConflictDetector {
         boolean ufw = lines.stream().anyMatch(line -> line.matches("-N ufw6?-user-forward"));
         List<Conflict> conflicts = new ArrayList<>();
         for (Hook hook : Hook.values()) {
-            boolean dropsByDefault = lines.contains("-P " + hook.chain + " DROP")
-                    && (hook == Hook.INPUT || !lines.contains("-N " + FirewallAllowRules.DOCKER_CHAIN));
+            boolean dropsByDefault = lines.contains("-P " + hook.chain + " DROP");
             List<String> fixCommands = new TreeSet<>(interfaces)
                     .stream()
                             .filter(name -> dropsByDefault
                                     && lines.stream().noneMatch(line -> hook.acceptsInterface(line, name)))
-                            .flatMap(name ->
-                                    ufw ? hook.ufwCommands(name) : Stream.of(hook.iptablesCommand(program, name)))
+                            .flatMap(name -> ufw ? hook.ufwCommands(name) : hook.iptablesCommands(program, name))
                             .toList();
             if (!fixCommands.isEmpty()) {
-                conflicts.add(
-                        new Conflict(hook, hook.summaryPrefix + hook.chain + ")", String.join(" && ", fixCommands)));
+                String summary = hook.summaryPrefix + hook.chain + " of " + program + ")";
+                conflicts.add(new Conflict(hook, summary, String.join(" && ", fixCommands)));
             }
         }
         return conflicts;

@@ -38,14 +38,18 @@ class FirewallConflictDetectorTest {
 
     @Test
     void reportsForwardDropPolicyWithFixCommand() {
+        String allowSpare = "iptables -I FORWARD -i wgf1 -j ACCEPT && iptables -I FORWARD -o wgf1 -j ACCEPT";
         assertEquals(List.of(), fixCommands("iptables", "-P INPUT ACCEPT\n-P FORWARD ACCEPT\n"));
         assertEquals(
-                List.of("iptables -I FORWARD -i wgf0 -j ACCEPT && iptables -I FORWARD -i wgf1 -j ACCEPT"),
+                List.of("iptables -I FORWARD -i wgf0 -j ACCEPT && iptables -I FORWARD -o wgf0 -j ACCEPT && "
+                        + allowSpare),
                 fixCommands("iptables", FORWARD_DROP));
         String oneAllowed = FORWARD_DROP + "-A FORWARD -i wgf0 -j ACCEPT\n";
-        assertEquals(List.of("iptables -I FORWARD -i wgf1 -j ACCEPT"), fixCommands("iptables", oneAllowed));
+        assertEquals(List.of(allowSpare), fixCommands("iptables", oneAllowed));
         assertEquals(List.of(), fixCommands("iptables", oneAllowed + "-A FORWARD -i wgf1 -j ACCEPT\n"));
-        assertEquals(List.of(), fixCommands("iptables", FORWARD_DROP + "-N DOCKER-USER\n"));
+        String docker = oneAllowed + "-N DOCKER-USER\n";
+        assertEquals(List.of(allowSpare), fixCommands("iptables", docker));
+        assertEquals(List.of(), fixCommands("iptables", docker + "-A DOCKER-USER -i wgf1 -j ACCEPT\n"));
         assertEquals(
                 List.of("ufw route allow in on wgf1 && ufw route allow out on wgf1"),
                 fixCommands("ip6tables", oneAllowed + "-N ufw6-user-forward\n"));
