@@ -20,6 +20,7 @@ import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.common.ClusterId;
@@ -391,9 +392,10 @@ class ReconcileLoopTest {
         }
 
         @Override
-        public void applyRouting(RouteConfig config) {
+        public List<RoutingCheck.Fault> applyRouting(RouteConfig config, RoutingCheck check) {
             effects.add("routes");
             run(Step.ROUTES);
+            return List.of();
         }
 
         @Override

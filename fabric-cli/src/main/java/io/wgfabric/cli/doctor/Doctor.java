@@ -369,9 +369,8 @@ final class Doctor {
     private void checkRouting(LocalNodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = node.netmap();
-            add(NodeHealthChecks.checkRouting(
-                    String.valueOf(identity.interfaceName()),
-                    LocalNodeStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
+            findings.addAll(NodeHealthChecks.checkRouting(
+                    String.valueOf(identity.interfaceName()), LocalNodeStatus.routingFaults(netmap, identity)));
             findings.addAll(NodeHealthChecks.checkUnderlay(netmap, identity));
             GatewaySettings gateways = netmap.gateways();
             Optional<Netmap.Member> self = netmap.member(identity.node());

@@ -8,6 +8,7 @@ import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricException;
 import io.wgfabric.api.cluster.ClusterStatus;
@@ -149,7 +150,7 @@ final class MembershipChecks {
             return Optional.empty();
         }
         Netmap netmap = store.netmap();
-        if (!userspace && LocalNodeStatus.findRouteLeak(netmap, identity.node()).isPresent()) {
+        if (LocalNodeStatus.routingFaults(netmap, identity).stream().anyMatch(RoutingCheck.Fault::isFatal)) {
             return Optional.empty();
         }
         Map<NodeId, Boolean> expected = expectedToAnswer(

@@ -6,6 +6,7 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.internal.relay.RelayStatus;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeInfo;
@@ -143,12 +144,13 @@ final class NodeHealthChecks {
         return failed("port", state.interfaceName() + problem + port, "start the node: " + startCommand);
     }
 
-    /** Reports whether traffic to other nodes goes through the WireGuard interface. If so, the error is null. */
-    static DiagnosticResult checkRouting(String interfaceName, @Nullable String routingError) {
-        String remedy = "stop the conflicting program or delete its routing rule: ip rule del pref NUMBER";
-        return routingError == null
-                ? ok("routing", "traffic to other nodes is routed through " + interfaceName)
-                : failed("routing", routingError, remedy);
+    /** Reports the packets that the kernel would misroute, or that there are none. */
+    static List<DiagnosticResult> checkRouting(String interfaceName, List<RoutingCheck.Fault> faults) {
+        return faults.isEmpty()
+                ? List.of(ok("routing", "traffic to other nodes is routed through " + interfaceName))
+                : faults.stream()
+                        .map(fault -> failed("routing", fault.summary(), fault.remedy()))
+                        .toList();
     }
 
     /** Reports the underlay addresses that are overlay addresses, or that this host resolves to one. */

@@ -12,6 +12,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.PeerConfig;
 import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.PublicKey;
@@ -39,7 +40,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
     private static final int PREFIX_BYTES = 64;
 
-    /** The interval between checks of the policy routing rules while {@code ip monitor} is unavailable. */
+    /** The interval between checks of the policy routing rules while they fail or {@code ip monitor} is unavailable. */
     private static final long ROUTING_POLL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final List<String> names;
@@ -60,9 +61,19 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
      */
     private record AppliedRouting(
             RouteConfig config,
+            RoutingCheck check,
             long generation,
             long appliedNanos,
-            @Nullable NetworkConfigException failure) {}
+            List<RoutingCheck.Fault> faults,
+            @Nullable NetworkConfigException failure) {
+        boolean isCurrent(RouteConfig newConfig, RoutingCheck newCheck, long newGeneration, long now) {
+            boolean polls = generation == LinkMonitor.UNAVAILABLE || failure != null || !faults.isEmpty();
+            return config.equals(newConfig)
+                    && check.equals(newCheck)
+                    && generation == newGeneration
+                    && now - appliedNanos < (polls ? ROUTING_POLL_NANOS : LinkStateCache.MAX_AGE_NANOS);
+        }
+    }
 
     /** @param ownKeys this node's past and present public keys; an interface with another key is not its own */
     AbstractWireGuardBackend(
@@ -71,7 +82,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         this.iproute = iproute;
         monitor = new LinkMonitor(runner, this.names);
         cache = new LinkStateCache(iproute, monitor, this.names);
-        rules = new PolicyRoutingRules(runner, List.copyOf(new HostResources(names.main()).wireGuardInterfaces()));
+        rules = new PolicyRoutingRules(runner, new HostResources(names.main()));
         this.ownKeys = new HashSet<>(ownKeys);
     }
 
@@ -264,34 +275,24 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     }
 
     @Override
-    public final void applyRouting(RouteConfig config) {
-        applyRules(config);
+    public final List<RoutingCheck.Fault> applyRouting(RouteConfig config, RoutingCheck check) {
         ownInterfaces.forEach(iproute::restoreLooseRpFilter);
-    }
-
-    private void applyRules(RouteConfig config) {
         long generation = monitor.routingGeneration();
         AppliedRouting last = appliedRouting;
         long now = System.nanoTime();
-        long maxAge = generation == LinkMonitor.UNAVAILABLE ? ROUTING_POLL_NANOS : LinkStateCache.MAX_AGE_NANOS;
-        if (last != null
-                && last.config().equals(config)
-                && last.generation() == generation
-                && now - last.appliedNanos() < maxAge) {
-            NetworkConfigException failure = last.failure();
-            if (failure != null) {
-                throw failure;
+        if (last == null || !last.isCurrent(config, check, generation, now)) {
+            try {
+                last = new AppliedRouting(config, check, generation, now, rules.apply(config, check), null);
+            } catch (NetworkConfigException e) {
+                last = new AppliedRouting(config, check, generation, now, List.of(), e);
             }
-            return;
+            appliedRouting = last;
         }
-        try {
-            rules.apply(config);
-            appliedRouting = new AppliedRouting(config, generation, now, null);
-        } catch (NetworkConfigException e) {
-            // Retry after a short delay rather than in every reconcile pass.
-            appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS, e);
-            throw e;
+        NetworkConfigException failure = last.failure();
+        if (failure != null) {
+            throw failure;
         }
+        return last.faults();
     }
 
     @Override

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * Renders the nftables rules that redirect this host's DNS queries to its exit node, and reject those that cannot be
  * redirected. They work with any resolver, and while the agent is stopped. Queries to this host, to servers in the
- * overlay, and for the {@linkplain RouteConfig.ExitDns#directNames direct names} are exempt.
+ * overlay, inside a VRF, and for the {@linkplain RouteConfig.ExitDns#directNames direct names} are exempt.
  */
 final class ExitDnsRenderer {
     private static final String TO_PORT = "meta l4proto { tcp, udp } th dport ";
@@ -36,7 +36,8 @@ final class ExitDnsRenderer {
     private ExitDnsRenderer() {}
 
     static void render(NftablesTable table, RouteConfig config, Set<String> interfaces) {
-        Chain redirect = addExemptions(table, table.chain("redirect_dns"), config, interfaces);
+        Set<String> vrfs = HostInterfaces.vrfInterfaces();
+        Chain redirect = addExemptions(table, table.chain("redirect_dns"), config, interfaces, vrfs);
         Chain sourceNat = table.chain("dns_source_nat").add("type nat hook postrouting priority 90; policy accept;");
         for (Endpoint server : config.exitDns().servers()) {
             boolean v4 = server.address().isV4();
@@ -51,17 +52,19 @@ final class ExitDnsRenderer {
         table.chain("dns_destination_nat")
                 .add("type nat hook output priority -90; policy accept;")
                 .add(TO_PORT + DNS_PORT + " goto " + redirect.name());
-        Chain reject = addExemptions(table, table.chain("reject_dns"), config, interfaces)
+        Chain reject = addExemptions(table, table.chain("reject_dns"), config, interfaces, vrfs)
                 .add(anyOf("oifname", quoted(interfaces)), "accept")
                 .add("reject");
         table.hook("output", 0)
                 .add(TO_PORT + NftablesTable.set(List.of(DNS_PORT, DNS_OVER_TLS_PORT)) + " goto " + reject.name());
     }
 
-    private static Chain addExemptions(NftablesTable table, Chain chain, RouteConfig config, Set<String> interfaces) {
+    private static Chain addExemptions(
+            NftablesTable table, Chain chain, RouteConfig config, Set<String> interfaces, Set<String> vrfs) {
         List<Prefix> overlay = Stream.concat(config.pools().stream(), config.remoteSubnets().stream())
                 .toList();
         chain.add("oifname \"lo\" accept")
+                .add(anyOf("oifname", quoted(vrfs)), "accept")
                 .add(anyOf("oifname", quoted(interfaces)), table.in("daddr", overlay), "accept")
                 .add(anyOf("udp sport", config.wireGuardPorts()), "accept");
         for (Endpoint manager : config.managers()) {

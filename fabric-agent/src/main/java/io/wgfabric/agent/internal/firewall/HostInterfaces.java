@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +36,9 @@ public record HostInterfaces(
 
     private static final Pattern QUOTABLE_NAME = Pattern.compile("[\\w.@=+-]+");
     private static final Path SYSFS = Path.of("/sys/class/net");
+
+    /** {@code IFF_MASTER} and {@code IFF_NOARP}. Only a VRF or a bond can have both, and sysfs names no type for a VRF. */
+    private static final int VRF_FLAGS = 0x400 | 0x80;
 
     /** The length of the largest prefix that a site normally has (RFC 6177). */
     private static final int SITE_PREFIX_LENGTH = 48;
@@ -103,6 +107,25 @@ public record HostInterfaces(
 
     static boolean isBridge(String name) {
         return Files.exists(SYSFS.resolve(name).resolve("bridge"));
+    }
+
+    /** Returns the names of the VRF devices and of their member interfaces. */
+    static Set<String> vrfInterfaces() {
+        return Stream.ofNullable(SYSFS.toFile().list())
+                .flatMap(Stream::of)
+                .filter(name -> isQuotable(name)
+                        && (isVrf(SYSFS.resolve(name))
+                                || isVrf(SYSFS.resolve(name).resolve("master"))))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private static boolean isVrf(Path device) {
+        try {
+            int flags = Integer.decode(Files.readString(device.resolve("flags")).strip());
+            return (flags & VRF_FLAGS) == VRF_FLAGS && !Files.exists(device.resolve("bonding"));
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private static Prefix subnet(InterfaceAddress entry) {

@@ -1,22 +1,30 @@
 package io.wgfabric.agent.internal.heartbeat;
 
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if a reconcile pass
- * hangs, if the agent cannot share its ports, or if it reaches no relay and no peer. Unreachable peers alone never
+ * hangs, if the agent cannot share its ports, if the kernel misroutes its packets, or if it reaches no relay and no peer. Unreachable peers alone never
  * count, because the fault may be theirs. Thread-safe.
  */
 public final class DataPlaneHealth {
+    private static final Logger LOGGER = System.getLogger(DataPlaneHealth.class.getName());
+
     /** How long a fault must last before it is reported. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(15);
 
@@ -37,6 +45,12 @@ public final class DataPlaneHealth {
     private @Nullable Instant backendFailingSince;
     private @Nullable String backendFailure;
     private @Nullable String portSharingFailure;
+
+    /** When each current routing fault was first found, in the order of the check. */
+    private Map<RoutingCheck.Fault, Instant> routingFaults = Map.of();
+
+    /** The most severe routing fault that has outlasted the grace period. */
+    private RoutingCheck.@Nullable Fault routingFault;
 
     /** When the peers may be pinged next; null while a relay is reachable. */
     private @Nullable Instant nextTest;
@@ -73,6 +87,33 @@ public final class DataPlaneHealth {
     /** @param error why the agent cannot use WireGuard's ports; empty if it can */
     public synchronized void setPortSharingError(String error) {
         portSharingFailure = error.isEmpty() ? null : toReason(error);
+    }
+
+    /** Records the result of a routing check, and logs each fault that becomes the one to report. */
+    public synchronized void setRoutingFaults(List<RoutingCheck.Fault> faults) {
+        Instant now = clock.instant();
+        Map<RoutingCheck.Fault, Instant> since = new LinkedHashMap<>();
+        faults.forEach(fault -> since.put(fault, routingFaults.getOrDefault(fault, now)));
+        routingFaults = since;
+        RoutingCheck.Fault lasting = since.entrySet().stream()
+                .filter(entry -> !now.isBefore(entry.getValue().plus(GRACE_PERIOD)))
+                .map(Map.Entry::getKey)
+                .min(Comparator.comparing(fault -> !fault.isFatal()))
+                .orElse(null);
+        if (lasting != null && !lasting.equals(routingFault)) {
+            LOGGER.log(Level.WARNING, "Routing check failed: {0}", lasting.text());
+        }
+        routingFault = lasting;
+    }
+
+    /** Returns whether the last routing check found a fault, however recent. */
+    public synchronized boolean hasRoutingFaults() {
+        return !routingFaults.isEmpty();
+    }
+
+    /** Returns the lasting routing fault, or null. It is a {@link #failure} only if it is fatal. */
+    synchronized @Nullable String routingError() {
+        return routingFault == null ? null : toReason(routingFault.summary());
     }
 
     /** Shortens a message to what a heartbeat can carry. */
@@ -122,6 +163,9 @@ public final class DataPlaneHealth {
     public synchronized @Nullable String failure() {
         if (passStart != null && clock.instant().isAfter(passStart.plus(MAX_PASS_DURATION))) {
             return STALLED;
+        }
+        if (routingFault != null && routingFault.isFatal()) {
+            return routingError();
         }
         String local = backendFailure == null ? portSharingFailure : backendFailure;
         return local == null && isIsolated ? ISOLATED : local;

@@ -96,9 +96,6 @@ public final class EndpointPublisher {
             addresses = null;
             networks.refresh(netmap);
         }
-        if (netmap != null && isCheckDue) {
-            networks.checkRouteLeaks(netmap, identity.node());
-        }
         routing.resolve(client.managers());
     }
 

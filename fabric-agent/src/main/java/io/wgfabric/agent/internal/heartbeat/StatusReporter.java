@@ -56,7 +56,7 @@ public final class StatusReporter {
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
     /**
-     * How often the host's subnets are read and checked for traffic leaks, in case a change notification was missed.
+     * How often the host's subnets are read, in case a change notification was missed.
      */
     private static final Duration NETWORK_CHECK_INTERVAL = Duration.ofMinutes(1);
 
@@ -81,13 +81,14 @@ public final class StatusReporter {
     private final Instant startedAt;
     private final DataPlaneHealth health;
 
-    // These five fields are written only by the reconcile thread.
+    // These six fields are written only by the reconcile thread.
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
 
     private volatile PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
     private volatile @Nullable String passError;
     private @Nullable Netmap appliedNetmap;
     private boolean wasDown;
+    private boolean wasDegraded;
 
     // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
@@ -265,9 +266,11 @@ public final class StatusReporter {
     /** Sets the error of the last reconcile pass, or null. A change in the node's health is reported at once. */
     public void setReconcileError(@Nullable String error) {
         boolean isDown = health.failure() != null || filterStatus.blocksTunnel();
-        boolean hasChanged = (passError == null) != (error == null) || isDown != wasDown;
+        boolean isDegraded = error != null || health.routingError() != null;
+        boolean hasChanged = isDegraded != wasDegraded || isDown != wasDown;
         passError = error;
         wasDown = isDown;
+        wasDegraded = isDegraded;
         if (hasChanged && lastContact != null && !executor.isShutdown()) {
             reportNow();
         }
@@ -471,7 +474,7 @@ public final class StatusReporter {
                         .limit(Heartbeat.MAX_EXIT_SUBNETS)
                         .toList())
                 .failure(verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure())
-                .reconcileError(reconcileError())
+                .reconcileError(Optional.ofNullable(reconcileError()).orElseGet(health::routingError))
                 .declinedRoutes(filter.declinedRoutes())
                 .os(OperatingSystem.NAME)
                 .services(announcements.services())

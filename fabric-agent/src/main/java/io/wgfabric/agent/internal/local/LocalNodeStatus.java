@@ -11,11 +11,14 @@ import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.routing.PolicyRoutingRules;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -172,7 +175,7 @@ public record LocalNodeStatus(
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
             messages.addAll(0, warnings(netmap, interfaceName, LocalSubnets.attached()));
-            findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
+            routingFaults(netmap, identity).forEach(fault -> messages.add(fault.text()));
         }
         firewallConflicts(netmap, identity).stream()
                 .filter(conflict -> conflict.hook() == FirewallConflictDetector.Hook.FORWARD)
@@ -203,9 +206,17 @@ public record LocalNodeStatus(
         return new ExitNodeStatus(node, member == null ? null : member.name(), defaultRoutes);
     }
 
-    /** Returns a one-line warning if packets to other nodes bypass the overlay. */
-    public static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
-        return LocalSubnets.findRouteLeak(netmap, self);
+    /**
+     * Asks the kernel how it would route this node's packets, as the agent does.
+     *
+     * @throws NetworkConfigException if the routing rules cannot be read
+     */
+    public static List<RoutingCheck.Fault> routingFaults(Netmap netmap, IdentityStore.Identity identity) {
+        String name = identity.interfaceName();
+        return name == null
+                ? List.of()
+                : new PolicyRoutingRules(new ProcessRunner(List.of()), new HostResources(name))
+                        .check(RoutingCheck.of(netmap, identity.node()));
     }
 
     /** Finds the host firewall rules that block overlay traffic. Both incoming and forwarded traffic count. */

@@ -32,6 +32,7 @@ import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.wireguard.ReconcilePlan;
 import io.wgfabric.agent.internal.wireguard.Reconciler;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange.PeerChange;
@@ -336,8 +337,9 @@ public final class ReconcileLoop {
     }
 
     private ChangedPeerTracker.Activity activity() {
-        boolean hasFailed =
-                partialFailure() != null || !paths.portSharingError().isEmpty();
+        boolean hasFailed = partialFailure() != null
+                || reporter.health().hasRoutingFaults()
+                || !paths.portSharingError().isEmpty();
         if (hasFailed || hasUnreportedPaths) {
             return ChangedPeerTracker.Activity.OUT_OF_DATE;
         }
@@ -380,7 +382,7 @@ public final class ReconcileLoop {
             return removals.isEmpty() ? pass : observe(pass.netmap(), pass.self(), subset);
         }
         if (subset == null) {
-            applyLeakGuardAndRoutes(routeConfig(pass, desiredState(pass)));
+            applyLeakGuardAndRoutes(routeConfig(pass, desiredState(pass)), RoutingCheck.NONE);
         }
         return null;
     }
@@ -505,7 +507,7 @@ public final class ReconcileLoop {
         }
         RouteConfig routeConfig = routeConfig(pass, desired);
         if (actual.main().publicKey() == null) {
-            applyLeakGuardAndRoutes(routeConfig);
+            applyLeakGuardAndRoutes(routeConfig, RoutingCheck.NONE);
         }
         boolean linksUnchanged =
                 !actual.spare().exists() && plan.changes().stream().allMatch(PeerChange.class::isInstance);
@@ -523,7 +525,7 @@ public final class ReconcileLoop {
             paths.commit(netmap);
             reporter.health().onBackendSuccess();
         } finally {
-            applyLeakGuardAndRoutes(routeConfig);
+            applyLeakGuardAndRoutes(routeConfig, RoutingCheck.of(netmap, self.id()));
         }
 
         gateway.reconcile(netmap, self, desired.mtu(), networks);
@@ -541,10 +543,10 @@ public final class ReconcileLoop {
     }
 
     /** Configures routing so that overlay traffic uses only the tunnels. A failure is logged once, not thrown. */
-    private void applyLeakGuardAndRoutes(RouteConfig routeConfig) {
+    private void applyLeakGuardAndRoutes(RouteConfig routeConfig, RoutingCheck check) {
         host.applyLeakGuard(routeConfig);
         try {
-            tunnel.applyRouting(routeConfig);
+            reporter.health().setRoutingFaults(tunnel.applyRouting(routeConfig, check));
             lastRoutingError = "";
         } catch (NetworkConfigException e) {
             String error = String.valueOf(e.getMessage());
@@ -620,7 +622,7 @@ public final class ReconcileLoop {
             tunnel.tearDown();
             Set<Integer> listenPorts = gateway.tearDown();
             host.clear();
-            applyLeakGuardAndRoutes(RouteConfig.empty(listenPorts));
+            applyLeakGuardAndRoutes(RouteConfig.empty(listenPorts), RoutingCheck.NONE);
             if (identity.role() == NodeRole.PEER) {
                 store.erase();
             }

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.routing;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.SystemEventMonitor;
 import java.io.IOException;
@@ -15,7 +16,12 @@ public final class LinkMonitor {
     public static final long UNAVAILABLE = -1;
 
     /** Matches {@code ip monitor} events for routing rules and unreachable routes. These name no interface. */
-    private static final Pattern ROUTING_EVENT = Pattern.compile("^(?:Deleted )?(?:\\d+:\tfrom |unreachable ).*");
+    private static final Pattern ROUTING_EVENT =
+            Pattern.compile("^(?:Deleted )?(?:\\d+:\t(?:not )?from |unreachable ).*");
+
+    /** Matches events for the routes in other programs' tables, which a rule may put before the agent's. */
+    private static final Pattern FOREIGN_ROUTE_EVENT = Pattern.compile(".* table (?!(?:local|"
+            + HostResources.OVERLAY_ROUTING_TABLE + '|' + HostResources.EXIT_ROUTING_TABLE + ")\\b).*");
 
     /** Matches events for a global-scope address on any interface. */
     private static final Pattern ADDRESS_EVENT = Pattern.compile("^(?:Deleted )?\\d+: .* inet6? .* scope global.*");
@@ -58,8 +64,8 @@ public final class LinkMonitor {
     }
 
     /**
-     * Returns a counter of routing changes. It covers policy rules and routes of type {@code unreachable}. Does not
-     * start the monitor.
+     * Returns a counter of routing changes. It covers policy rules, routes of type {@code unreachable}, and other
+     * programs' tables. Does not start the monitor.
      */
     public long routingGeneration() {
         return process.running() != null && subscribed ? routingChanges.get() : UNAVAILABLE;
@@ -75,6 +81,9 @@ public final class LinkMonitor {
         } else if (ADDRESS_EVENT.matcher(line).matches()
                 || FORWARDING_DISABLED.matcher(line).matches()) {
             listener.run();
+        } else if (FOREIGN_ROUTE_EVENT.matcher(line).matches()) {
+            // A routing daemon changes these constantly, so they wait for the next full pass.
+            routingChanges.incrementAndGet();
         }
     }
 

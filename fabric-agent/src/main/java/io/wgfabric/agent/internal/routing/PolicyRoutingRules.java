@@ -3,9 +3,12 @@ package io.wgfabric.agent.internal.routing;
 import static io.wgfabric.agent.internal.system.HostResources.EXIT_ROUTING_TABLE;
 import static io.wgfabric.agent.internal.system.HostResources.OVERLAY_ROUTING_TABLE;
 
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.HostResources.RulePriority;
 import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -31,7 +34,10 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>WireGuard's own packets bypass the table, so nothing is encrypted twice, whatever the approved routes and peer
- *       endpoints. So do packets to non-routable and cloud metadata addresses that a subnet route includes.
+ *       endpoints. So do packets to non-routable and cloud metadata addresses that a subnet route includes, and
+ *       packets in a VRF.
+ *   <li>Packets to the host's own addresses are delivered. The kernel's rule at priority 0 normally does that, but
+ *       hosts with a VRF move it behind ours.
  *   <li>Packets from this node's overlay address use the table.
  *   <li>Packets to a manager's underlay address, a manager's responses, and the agent's UDP packets bypass it. So do
  *       packets to subnets that this host does not use, unless it relays them for other nodes.
@@ -58,6 +64,7 @@ import java.util.stream.Stream;
  */
 public final class PolicyRoutingRules {
     private static final int PREF_WIREGUARD_BYPASS = RulePriority.WIREGUARD_BYPASS.number();
+    private static final int PREF_LOCAL_ADDRESSES = RulePriority.LOCAL_ADDRESSES.number();
     private static final int PREF_OVERLAY_SOURCE = RulePriority.OVERLAY_SOURCE.number();
     private static final int PREF_HOST_BYPASS = RulePriority.HOST_BYPASS.number();
     private static final int PREF_LOCAL_ROUTES = RulePriority.LOCAL_ROUTES.number();
@@ -80,7 +87,19 @@ public final class PolicyRoutingRules {
      */
     private static final String ENABLE_PORT_MATCHING = "from all ipproto 17 nop";
 
+    /**
+     * Uses the main table except for its default route, and the two halves with which other VPNs override that. With a
+     * length of 0, {@code wg-quick down} would take the rule for its own and delete it.
+     */
+    private static final String LOOKUP_SPECIFIC_ROUTES = " lookup main suppress_prefixlength 1";
+
+    private static final String LOOKUP_LOCAL = "from all lookup local";
+
+    /** Matches the packets in any VRF. The kernel adds a rule with this selector along with the first VRF. */
+    private static final String IN_VRF = "from all l3mdev";
+
     private static final Pattern RULE = Pattern.compile("^(\\d+):\\s+(.*?)(?: \\[unresolved])?$");
+    private static final Pattern FIRST_RULE = Pattern.compile("^\\d+:\\s", Pattern.MULTILINE);
     private static final Pattern UNREACHABLE_ROUTE = Pattern.compile("^unreachable (\\S+).*");
     private static final Pattern ON_LINK_GATEWAY =
             Pattern.compile("^(?:default|nexthop) .*via ([0-9.]+) .*\\bonlink\\b.*");
@@ -89,20 +108,26 @@ public final class PolicyRoutingRules {
     private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
 
     private final ProcessRunner runner;
+    private final HostResources resources;
     private final List<String> interfaces;
 
     /** The rules and routes that this process has changed, in both address families. */
     private final Set<String> ownChanges = new HashSet<>();
 
-    public PolicyRoutingRules(ProcessRunner runner, List<String> interfaces) {
+    public PolicyRoutingRules(ProcessRunner runner, HostResources resources) {
         this.runner = runner;
-        this.interfaces = List.copyOf(interfaces);
+        this.resources = resources;
+        interfaces = List.copyOf(resources.wireGuardInterfaces());
     }
 
     /** A policy routing rule as listed by {@code ip rule show}. */
     record Rule(int priority, String text) {
-        private String command(String verb) {
+        String command(String verb) {
             return "rule " + verb + " pref " + priority + ' ' + text + (verb.equals("add") ? " protocol kernel" : "");
+        }
+
+        boolean isLocalLookup() {
+            return text.equals(LOOKUP_LOCAL) || text.startsWith(LOOKUP_LOCAL + " proto ");
         }
 
         private boolean isOverlayLookup() {
@@ -115,7 +140,7 @@ public final class PolicyRoutingRules {
      *
      * @param rules the rules at the agent's priorities
      * @param unreachable the prefixes with an unreachable route in the agent's tables; a /0 is in the exit node table
-     * @param foreignRules all other rules except the one at priority 0, in order
+     * @param foreignRules all other rules, in order
      * @param onLinkGateways the gateways of the main table's default routes that are in none of the host's subnets
      */
     record RoutingState(
@@ -133,7 +158,7 @@ public final class PolicyRoutingRules {
                     Rule parsed = new Rule(Integer.parseInt(rule.group(1)), normalize(rule.group(2)));
                     if (RulePriority.includes(parsed.priority())) {
                         rules.add(parsed);
-                    } else if (parsed.priority() > 0) {
+                    } else {
                         foreignRules.add(parsed);
                     }
                 } else if (route.matches()) {
@@ -145,22 +170,40 @@ public final class PolicyRoutingRules {
             return new RoutingState(rules, unreachable, foreignRules, gateways);
         }
 
+        /** Returns the other programs' rules that the kernel evaluates before the agent's. */
+        List<Rule> precedingRules() {
+            return foreignRules.stream()
+                    .filter(rule -> rule.priority() < PREF_WIREGUARD_BYPASS)
+                    .toList();
+        }
+
+        private boolean deliversLocallyFirst() {
+            return precedingRules().stream().anyMatch(Rule::isLocalLookup);
+        }
+
+        private boolean hasVrfs() {
+            return foreignRules.stream().anyMatch(rule -> rule.text().startsWith(IN_VRF));
+        }
+
         /**
          * Returns {@code ip} commands that reorder other programs' routing rules. Those rules end up after the agent's
          * rules.
          */
         private List<String> foreignRuleMoves() {
+            // The kernel would have put them before the second rule.
             int newPriority = foreignRules.stream()
                     .mapToInt(Rule::priority)
                     .filter(priority -> priority > PREF_OVERLAY_END)
+                    .skip(deliversLocallyFirst() ? 0 : 1)
                     .findFirst()
                     .orElse(PREF_MAIN);
             List<String> moves = new ArrayList<>();
             int oldPriority = PREF_WIREGUARD_BYPASS;
             for (int i = foreignRules.size() - 1; i >= 0; i--) {
                 Rule rule = foreignRules.get(i);
-                if (rule.priority() == oldPriority - 1) {
-                    oldPriority--;
+                // Without a rule at priority 0, two consecutive ones get the same priority.
+                if (rule.priority() == oldPriority - 1 || rule.priority() == oldPriority) {
+                    oldPriority = rule.priority();
                     newPriority--;
                     moves.add("rule add pref " + newPriority + ' ' + rule.text());
                     moves.add(rule.command("del"));
@@ -171,10 +214,12 @@ public final class PolicyRoutingRules {
 
         /**
          * Replaces protocol names in a rule with numbers and strips the {@code [detached]} flag. Without
-         * /etc/protocols, as in minimal images, {@code ip} neither prints nor accepts protocol names.
+         * /etc/protocols, as in minimal images, {@code ip} neither prints nor accepts protocol names. Nor does it accept the
+         * form in which it prints {@code l3mdev}.
          */
         private static String normalize(String rule) {
             return rule.replace(" [detached]", "")
+                    .replace("lookup [l3mdev-table]", "l3mdev")
                     .replace("ipproto udp ", "ipproto 17 ")
                     .replace("ipproto tcp ", "ipproto 6 ")
                     .replace("ipproto ipproto-", "ipproto ");
@@ -192,40 +237,79 @@ public final class PolicyRoutingRules {
      * Installs the rules for both address families and removes obsolete ones. Rules of another cluster on this host are
      * left unchanged.
      *
+     * @return the faults that the check finds with these rules in place
      * @throws NetworkConfigException if the kernel rejects a change; the routing then fails closed
      */
-    public void apply(RouteConfig config) {
-        for (boolean v4 : Files.exists(PROC_IF_INET6) ? new boolean[] {true, false} : new boolean[] {true}) {
-            RoutingState state = show(config, v4);
+    public List<RoutingCheck.Fault> apply(RouteConfig config, RoutingCheck check) {
+        List<RoutingCheck.Fault> faults = new ArrayList<>();
+        List<LocalSubnets.AttachedAddress> attached = attachedAddresses(check);
+        for (boolean v4 : families()) {
+            RouteLookups lookups = new RouteLookups(check, v4, resources, attached);
+            Observation observed = observe(lookups, config.useExitNode(), v4);
             // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
             Set<Rule> bypassRules = new HashSet<>();
             addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
             bypassRules.forEach(rule -> ownChanges.add(changeKey(rule.command("add"))));
-            List<String> changes = diff(config, v4, state, ownChanges, interfaces);
+            List<String> changes = diff(config, v4, observed.state(), ownChanges, interfaces);
             if (!changes.isEmpty()) {
                 changes.stream().map(PolicyRoutingRules::changeKey).forEach(ownChanges::add);
                 ProcessRunner.Result result = run(v4, changes);
+                observed = observe(lookups, config.useExitNode(), v4);
                 // Another process of this node may have made the same changes concurrently.
-                if (!diff(config, v4, show(config, v4), ownChanges, interfaces).isEmpty()) {
+                if (!diff(config, v4, observed.state(), ownChanges, interfaces).isEmpty()) {
                     Iproute2Client.checkSuccess(result, "cannot update the policy routing rules");
                     throw new NetworkConfigException("the kernel did not install the policy routing rules"
                             + " as requested: Linux 4.17 or newer is required");
                 }
             }
+            faults.addAll(observed.faults());
         }
+        return faults;
     }
 
-    private RoutingState show(RouteConfig config, boolean v4) {
-        List<String> queries = new ArrayList<>(List.of(
+    /**
+     * Returns the faults that the check finds with the rules as they are.
+     *
+     * @throws NetworkConfigException if the rules cannot be read
+     */
+    public List<RoutingCheck.Fault> check(RoutingCheck check) {
+        List<LocalSubnets.AttachedAddress> attached = attachedAddresses(check);
+        List<RoutingCheck.Fault> faults = new ArrayList<>();
+        for (boolean v4 : families()) {
+            RouteLookups lookups = new RouteLookups(check, v4, resources, attached);
+            if (!lookups.commands().isEmpty()) {
+                faults.addAll(observe(lookups, /* useExitNode= */ false, v4).faults());
+            }
+        }
+        return faults;
+    }
+
+    private static List<LocalSubnets.AttachedAddress> attachedAddresses(RoutingCheck check) {
+        return check.peers().isEmpty() ? List.of() : LocalSubnets.attached();
+    }
+
+    private static List<Boolean> families() {
+        return Files.exists(PROC_IF_INET6) ? List.of(true, false) : List.of(true);
+    }
+
+    private record Observation(RoutingState state, List<RoutingCheck.Fault> faults) {}
+
+    private Observation observe(RouteLookups lookups, boolean useExitNode, boolean v4) {
+        List<String> queries = new ArrayList<>(lookups.commands());
+        queries.addAll(List.of(
                 "rule show", "route show table " + OVERLAY_ROUTING_TABLE, "route show table " + EXIT_ROUTING_TABLE));
-        if (config.useExitNode() && v4) {
+        if (useExitNode && v4) {
             queries.add("route show default");
         }
         ProcessRunner.Result result = run(v4, queries);
         if (!result.text().contains("lookup")) {
             Iproute2Client.checkSuccess(result, "cannot list the policy routing rules");
         }
-        return RoutingState.parse(result.text(), v4);
+        String text = result.text();
+        Matcher firstRule = FIRST_RULE.matcher(text);
+        int start = firstRule.find() ? firstRule.start() : 0;
+        RoutingState state = RoutingState.parse(text.substring(start), v4);
+        return new Observation(state, lookups.evaluate(text.substring(0, start), result.stderr(), state));
     }
 
     private ProcessRunner.Result run(boolean v4, List<String> lines) {
@@ -246,7 +330,7 @@ public final class PolicyRoutingRules {
     static List<String> diff(
             RouteConfig config, boolean v4, RoutingState state, Set<String> ownChanges, List<String> interfaces) {
         Set<Prefix> unreachable = unreachablePrefixes(config, v4);
-        Set<Rule> desired = desiredRules(config, v4, interfaces, state.onLinkGateways());
+        Set<Rule> desired = desiredRules(config, v4, interfaces, state);
         boolean soleOwner = state.rules().stream()
                 .allMatch(rule -> mayBeOwnRule(rule, config.wireGuardPorts())
                         || ownChanges.contains(changeKey(rule.command("add"))));
@@ -284,6 +368,7 @@ public final class PolicyRoutingRules {
     /** Returns whether the change affects a rule that all clusters on this host share. */
     private static boolean isShared(String change) {
         return change.endsWith(ENABLE_PORT_MATCHING)
+                || change.endsWith(IN_VRF + " goto " + PREF_OVERLAY_END)
                 || change.contains(" pref " + PREF_OVERLAY_LOOKUP + ' ')
                 || change.contains(" pref " + PREF_OVERLAY_END + ' ');
     }
@@ -307,8 +392,7 @@ public final class PolicyRoutingRules {
      * lookups last. The manager bypass is not limited to TCP, because the agent uses a UDP socket to find its source
      * address toward a manager.
      */
-    private static Set<Rule> desiredRules(
-            RouteConfig config, boolean v4, List<String> interfaces, Set<Address> onLinkGateways) {
+    private static Set<Rule> desiredRules(RouteConfig config, boolean v4, List<String> interfaces, RoutingState state) {
         List<Prefix> overlayPrefixes = Stream.concat(config.pools(v4).stream(), config.remoteSubnets(v4).stream())
                 .toList();
         Set<Rule> rules = new LinkedHashSet<>();
@@ -321,6 +405,17 @@ public final class PolicyRoutingRules {
             Stream.concat(AddressRanges.NON_ROUTABLE.stream(), AddressRanges.METADATA.stream())
                     .filter(range -> config.remoteSubnets(v4).stream().anyMatch(range::overlaps))
                     .forEach(range -> rules.add(bypass(range, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END)));
+            if (state.hasVrfs()) {
+                rules.add(new Rule(PREF_WIREGUARD_BYPASS, IN_VRF + " goto " + PREF_OVERLAY_END));
+            }
+            if (!state.deliversLocallyFirst()) {
+                // Only for the destinations that the following rules capture. The host's order applies to all others.
+                List<Prefix> captured = new ArrayList<>(overlayPrefixes);
+                captured.addAll(config.localSubnets(v4));
+                for (Prefix network : Prefix.outermost(captured)) {
+                    rules.add(new Rule(PREF_LOCAL_ADDRESSES, "from all to " + show(network) + " lookup local"));
+                }
+            }
             for (Address address : config.addresses()) {
                 if (address.isV4() == v4) {
                     rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_ROUTING_TABLE));
@@ -341,7 +436,7 @@ public final class PolicyRoutingRules {
             for (Prefix network : config.localSubnets(v4)) {
                 for (String name : interfaces) {
                     String match = "from all to " + show(network) + " iif " + name;
-                    rules.add(new Rule(PREF_LOCAL_ROUTES, match + " lookup main suppress_prefixlength 0"));
+                    rules.add(new Rule(PREF_LOCAL_ROUTES, match + LOOKUP_SPECIFIC_ROUTES));
                 }
             }
             rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_ROUTING_TABLE));
@@ -362,12 +457,18 @@ public final class PolicyRoutingRules {
             }
             // A strict reverse path filter would drop the gateway's ARP requests if the route to it led into the
             // tunnel.
-            onLinkGateways.forEach(gateway -> rules.add(bypass(gateway.toPrefix(), PREF_EXIT_BYPASS, PREF_EXIT_END)));
+            state.onLinkGateways()
+                    .forEach(gateway -> rules.add(bypass(gateway.toPrefix(), PREF_EXIT_BYPASS, PREF_EXIT_END)));
             if (!config.exitDns().directNames().isEmpty()) {
                 // The leak guard redirects the queries for all other names.
                 rules.add(new Rule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));
             }
-            rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all lookup main suppress_prefixlength 0"));
+            if (state.hasVrfs()) {
+                rules.add(new Rule(PREF_EXIT_BYPASS, IN_VRF + " goto " + PREF_EXIT_END));
+            }
+            // Unconditional, or moving the kernel's rule while the agent is stopped would lock the administrator out.
+            rules.add(new Rule(PREF_EXIT_BYPASS, LOOKUP_LOCAL));
+            rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all" + LOOKUP_SPECIFIC_ROUTES));
             rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_ROUTING_TABLE));
         }
         return rules;

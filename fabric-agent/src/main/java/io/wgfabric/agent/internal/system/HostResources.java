@@ -56,10 +56,11 @@ public record HostResources(String mainInterface) {
     /** The priorities of the policy routing rules. The first group precedes strongSwan (220) and Tailscale (5210). */
     public enum RulePriority {
         WIREGUARD_BYPASS(181),
-        OVERLAY_SOURCE(182),
-        HOST_BYPASS(183),
-        LOCAL_ROUTES(184),
-        OVERLAY_LOOKUP(185),
+        LOCAL_ADDRESSES(182),
+        OVERLAY_SOURCE(183),
+        HOST_BYPASS(184),
+        LOCAL_ROUTES(185),
+        OVERLAY_LOOKUP(186),
         OVERLAY_END(189),
         EXIT_BYPASS(5180),
         EXIT_LOCAL_ROUTES(5181),

@@ -2,7 +2,6 @@ package io.wgfabric.agent.internal.underlay;
 
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
-import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -11,7 +10,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -22,37 +20,15 @@ public final class LocalNetworkMonitor {
     private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6_SYSCTL = Path.of("/proc/sys/net/ipv6/conf");
 
-    private static final int LEAK_CHECK_BATCH = 4;
-
     private final @Nullable String interfaceName;
     private volatile Set<Prefix> attached = Set.of();
     private volatile Set<Prefix> physicalNetworks = Set.of();
     private boolean wasIpv6Disabled;
-    private String lastLeak = "";
-    private int cursor;
     private List<LocalSubnets.PoolOverlap> overlaps = List.of();
 
     /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
     public LocalNetworkMonitor(@Nullable String interfaceName) {
         this.interfaceName = interfaceName;
-    }
-
-    /** Logs a warning once if packets to other nodes bypass the overlay. Each call checks a few nodes, round-robin. */
-    public void checkRouteLeaks(Netmap netmap, NodeId self) {
-        List<Netmap.Member> nodes = netmap.agents();
-        Set<NodeId> batch = new HashSet<>(Set.of(self));
-        cursor += lastLeak.isEmpty() ? LEAK_CHECK_BATCH : 0;
-        for (int i = 0; i < Math.min(LEAK_CHECK_BATCH, nodes.size()); i++) {
-            batch.add(nodes.get(Math.floorMod(cursor + i, nodes.size())).id());
-        }
-        String leak = hasHostInterface()
-                ? LocalSubnets.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
-                        .orElse("")
-                : "";
-        if (!leak.isEmpty() && !leak.equals(lastLeak)) {
-            LOGGER.log(Level.WARNING, leak);
-        }
-        lastLeak = leak;
     }
 
     /** Rereads this host's subnets and logs each new overlap with the overlay address pools. */

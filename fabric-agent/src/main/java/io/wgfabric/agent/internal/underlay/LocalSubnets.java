@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.underlay;
 
-import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -8,10 +7,6 @@ import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -21,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -29,9 +23,6 @@ import java.util.stream.Stream;
 
 /** Lists the subnets attached to this host and detects overlaps with the cluster's address pools. */
 public final class LocalSubnets {
-    /** The port of the discard service (RFC 863). No packet is sent to it. */
-    private static final int DISCARD_PORT = 9;
-
     private LocalSubnets() {}
 
     /** An address and its prefix length on a network interface. The interface is a tunnel if it belongs to a VPN. */
@@ -40,7 +31,7 @@ public final class LocalSubnets {
             this(interfaceName, address, length, false);
         }
 
-        Prefix network() {
+        public Prefix network() {
             return Prefix.of(address, length);
         }
     }
@@ -136,38 +127,6 @@ public final class LocalSubnets {
                         return false; // the interface does not exist yet
                     }
                 });
-    }
-
-    /**
-     * Finds the interface through which packets to a peer bypass the overlay. It may belong to another VPN, for
-     * example. Empty if packets use the overlay or have no route. No packet is sent.
-     */
-    static Optional<String> findRouteLeak(Address ownAddress, Address peerAddress) {
-        try (DatagramSocket socket = new DatagramSocket()) {
-            socket.connect(new InetSocketAddress(peerAddress.toInetAddress(), DISCARD_PORT));
-            InetAddress local = socket.getLocalAddress();
-            boolean leaks = !local.isAnyLocalAddress() && !Address.of(local).equals(ownAddress);
-            return Optional.ofNullable(leaks ? NetworkInterface.getByInetAddress(local) : null)
-                    .map(NetworkInterface::getName);
-        } catch (IOException | UncheckedIOException e) {
-            return Optional.empty();
-        }
-    }
-
-    /** Returns a one-line warning if packets to another node are routed outside the overlay. */
-    public static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
-        List<Address> ownAddress =
-                netmap.member(self).map(Netmap.Member::addresses).orElse(List.of());
-        return netmap.agents().stream()
-                .filter(member -> !member.id().equals(self))
-                .flatMap(member -> member.addresses().stream())
-                .flatMap(peerAddress -> ownAddress.stream()
-                        .filter(address -> address.isV4() == peerAddress.isV4())
-                        .flatMap(address -> findRouteLeak(address, peerAddress).stream()))
-                .findFirst()
-                .map(
-                        link -> "overlay traffic is routed through " + link
-                                + " instead of WireGuard because another policy routing rule takes precedence; check 'ip rule'");
     }
 
     /** Returns the addresses of all non-loopback interfaces that are up, or none if they cannot be listed. */

@@ -61,9 +61,17 @@ public interface WireGuardBackend {
      * Applies the policy routing configuration to this host; {@link RouteConfig#empty} removes it. Cheap if nothing has
      * changed. Backends that do not use the host's routing do nothing.
      *
+     * @return the faults that the check found when it last ran; while there are any, it runs again every few seconds
      * @throws NetworkConfigException if the kernel rejects a change; the routing then fails closed
      */
-    default void applyRouting(RouteConfig config) {}
+    default List<RoutingCheck.Fault> applyRouting(RouteConfig config, RoutingCheck check) {
+        return List.of();
+    }
+
+    /** Like {@link #applyRouting(RouteConfig, RoutingCheck)}, without a check. */
+    default void applyRouting(RouteConfig config) {
+        var unused = applyRouting(config, RoutingCheck.NONE);
+    }
 
     /** Deletes the interfaces, if any, together with their addresses and routes. */
     void tearDown();

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.heartbeat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import java.time.Instant;
@@ -39,6 +40,25 @@ class DataPlaneHealthTest {
         health.onBackendFailure("no such\ndevice");
         assertEquals("no such device", health.failure());
         health.onBackendSuccess();
+        assertNull(health.failure());
+    }
+
+    @Test
+    void onlyALastingFatalRoutingFaultIsAFailure() {
+        var subnet = new RoutingCheck.Fault(false, "subnet", "");
+        var host = new RoutingCheck.Fault(true, "host", "");
+        health.setRoutingFaults(List.of(subnet));
+        assertNull(health.routingError());
+
+        now = now.plus(DataPlaneHealth.GRACE_PERIOD);
+        health.setRoutingFaults(List.of(subnet, host));
+        assertEquals("subnet", health.routingError());
+        assertNull(health.failure());
+
+        now = now.plus(DataPlaneHealth.GRACE_PERIOD);
+        health.setRoutingFaults(List.of(subnet, host));
+        assertEquals("host", health.failure());
+        health.setRoutingFaults(List.of());
         assertNull(health.failure());
     }
 

@@ -10,9 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.internal.routing.PolicyRoutingRules.RoutingState;
+import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -35,10 +37,10 @@ class PolicyRoutingRulesTest {
             0:\tfrom all lookup local
             181:\tfrom all iif lo ipproto udp sport 51820 goto 189
             181:\tfrom all ipproto udp nop
-            182:\tfrom 10.9.0.1 lookup 5181
-            183:\tfrom all to 10.77.0.11 iif lo goto 189
-            184:\tfrom all to 10.77.0.0/16 lookup main suppress_prefixlength 15
-            185:\tfrom all lookup 5181
+            183:\tfrom 10.9.0.1 lookup 5181
+            184:\tfrom all to 10.77.0.11 iif lo goto 189
+            185:\tfrom all to 10.77.0.0/16 lookup main suppress_prefixlength 15
+            186:\tfrom all lookup 5181
             189:\tfrom all nop
             32766:\tfrom all lookup main
             10.9.0.0/16 dev wgf0 scope link src 10.9.0.1 metric 1000
@@ -66,8 +68,8 @@ class PolicyRoutingRulesTest {
                         "route replace unreachable 10.9.0.0/16 metric 20000 proto kernel table 5181",
                         "rule add pref 189 from all nop protocol kernel",
                         "rule add pref 181 from all iif lo ipproto 17 sport 51820 goto 189 protocol kernel",
-                        "rule add pref 182 from 10.9.0.1 lookup 5181 protocol kernel",
-                        "rule add pref 185 from all lookup 5181 protocol kernel"),
+                        "rule add pref 183 from 10.9.0.1 lookup 5181 protocol kernel",
+                        "rule add pref 186 from all lookup 5181 protocol kernel"),
                 changes(routeConfig(false), DEFAULT_RULES));
         List<String> exit = changes(routeConfig(true, "10.77.0.0/16"), INSTALLED_RULES);
         assertEquals("route replace unreachable 0.0.0.0/0 metric 20000 proto kernel table 5182", exit.get(0));
@@ -98,6 +100,34 @@ class PolicyRoutingRulesTest {
     }
 
     @Test
+    void deliversOwnAddressesAndSkipsVrfsWhenTheLocalRuleIsMoved() {
+        String moved = INSTALLED_RULES
+                .replace("0:\tfrom all lookup local\n", "")
+                .replace("32766:", "1000:\tfrom all lookup [l3mdev-table]\n32765:\tfrom all lookup local\n32766:");
+        RouteConfig config = routeConfig(false, "10.77.0.0/16");
+        assertEquals(
+                List.of(
+                        "rule add pref 181 from all l3mdev goto 189 protocol kernel",
+                        "rule add pref 182 from all to 10.9.0.0/16 lookup local protocol kernel",
+                        "rule add pref 182 from all to 10.77.0.0/16 lookup local protocol kernel"),
+                changes(config, moved));
+
+        String adapted = moved + """
+                181:\tfrom all lookup [l3mdev-table] goto 189
+                182:\tfrom all to 10.9.0.0/16 lookup local
+                182:\tfrom all to 10.77.0.0/16 lookup local
+                """;
+        assertEquals(List.of(), changes(config, adapted));
+        assertEquals(
+                List.of(
+                        "rule add pref 32764 from all lookup 8",
+                        "rule del pref 180 from all lookup 8",
+                        "rule add pref 32763 from all lookup 7",
+                        "rule del pref 180 from all lookup 7"),
+                changes(config, "180:\tfrom all lookup 7\n180:\tfrom all lookup 8\n" + adapted));
+    }
+
+    @Test
     void keepsInstalledRulesWithNamedOrNumericProtocols() {
         assertEquals(List.of(), changes(routeConfig(false, "10.77.0.0/16"), INSTALLED_RULES));
         String numericProtocols = INSTALLED_RULES.replace("ipproto udp", "ipproto ipproto-17");
@@ -109,12 +139,12 @@ class PolicyRoutingRulesTest {
         assertEquals(
                 List.of(
                         "rule del pref 181 from all ipproto 17 nop",
-                        "rule del pref 183 from all to 10.77.0.11 iif lo goto 189",
-                        "rule del pref 184 from all to 10.77.0.0/16 lookup main suppress_prefixlength 15",
+                        "rule del pref 184 from all to 10.77.0.11 iif lo goto 189",
+                        "rule del pref 185 from all to 10.77.0.0/16 lookup main suppress_prefixlength 15",
                         "route del unreachable 10.77.0.0/16 metric 20000 proto kernel table 5181"),
                 changes(routeConfig(false), INSTALLED_RULES));
         List<String> all = changes(RouteConfig.empty(Set.of(51820)), INSTALLED_RULES);
-        assertEquals("rule del pref 185 from all lookup 5181", all.get(0));
+        assertEquals("rule del pref 186 from all lookup 5181", all.get(0));
         assertEquals(9, all.size(), all::toString);
         assertEquals(List.of(), changes(RouteConfig.empty(Set.of(51820)), DEFAULT_RULES));
     }
@@ -129,7 +159,7 @@ class PolicyRoutingRulesTest {
         RouteConfig second = new RouteConfig(
                 addresses("10.8.0.1"), pools, List.of(), Set.of(), Set.of(51830), Set.of(), Set.of(), false);
         assertEquals(3, changes(second, INSTALLED_RULES).size());
-        String ownRule = "pref 182 from 10.9.0.1 lookup 5181";
+        String ownRule = "pref 183 from 10.9.0.1 lookup 5181";
         List<String> teardown =
                 changes(RouteConfig.empty(Set.of(51830)), INSTALLED_RULES, ownRule, "pref 189 from all nop");
         assertEquals(List.of("rule del " + ownRule), teardown);
@@ -178,11 +208,12 @@ class PolicyRoutingRulesTest {
             Node node = testbed.add("x");
             node.run("ip", "route", "add", "default", "via", "10.99.0.254");
             String before = listRules(node);
-            PolicyRoutingRules rules = new PolicyRoutingRules(new ProcessRunner(node.prefix()), List.of("wgf0"));
+            PolicyRoutingRules rules =
+                    new PolicyRoutingRules(new ProcessRunner(node.prefix()), new HostResources("wgf0"));
             RouteConfig config = dualStackConfig(node, true);
-            rules.apply(config);
+            rules.apply(config, RoutingCheck.NONE);
             String installed = listRules(node);
-            rules.apply(config);
+            rules.apply(config, RoutingCheck.NONE);
             assertEquals(installed, listRules(node));
             assertTrue(routeGet(node, "192.0.2.1").contains("unreachable"), routeGet(node, "192.0.2.1"));
             assertTrue(routeGet(node, "100.64.0.9").contains("unreachable"), routeGet(node, "100.64.0.9"));
@@ -192,11 +223,11 @@ class PolicyRoutingRulesTest {
                     .contains("via 10.99.0.254"));
             assertTrue(routeGet(node, "10.99.0.7").contains("dev eth0"));
 
-            rules.apply(dualStackConfig(node, false));
+            rules.apply(dualStackConfig(node, false), RoutingCheck.NONE);
             assertTrue(routeGet(node, "192.0.2.1").contains("via 10.99.0.254"));
             assertTrue(routeGet(node, "100.64.0.9").contains("unreachable"));
 
-            rules.apply(RouteConfig.empty(config.wireGuardPorts()));
+            rules.apply(RouteConfig.empty(config.wireGuardPorts()), RoutingCheck.NONE);
             assertEquals(before, listRules(node));
             assertEquals("", node.run("sh", "-c", "ip route show table 5181; ip -6 route show table 5181"));
         }
@@ -250,7 +281,7 @@ class PolicyRoutingRulesTest {
                     a.reconcile();
                     return a.countLostPings(1, b.v4) == 0
                             && a.countLostPings(1, b.v6) == 0
-                            && listRules(a).contains("185:");
+                            && listRules(a).contains("186:");
                 });
             }
             List<String> ownRules =
@@ -285,14 +316,15 @@ class PolicyRoutingRulesTest {
             Node node = testbed.add("x");
             node.run("sh", "-ec", "ip route add default dev eth0; ip -6 route add default dev eth0");
             String before = listRules(node);
-            PolicyRoutingRules rules = new PolicyRoutingRules(new ProcessRunner(node.prefix()), List.of("wgf0"));
+            PolicyRoutingRules rules =
+                    new PolicyRoutingRules(new ProcessRunner(node.prefix()), new HostResources("wgf0"));
             RouteConfig exit = dualStackConfig(node, true);
             List<Prefix> halves = prefixes("0.0.0.0/1", "128.0.0.0/1", "::/1", "8000::/1");
             RouteConfig subnets = new RouteConfig(
                     exit.addresses(), exit.pools(), halves, Set.of(), exit.wireGuardPorts(), Set.of(), Set.of(), false);
 
             for (RouteConfig config : List.of(subnets, exit)) {
-                rules.apply(config);
+                rules.apply(config, RoutingCheck.NONE);
                 for (String address : List.of("169.254.169.254", "100.100.100.200", "fd00:ec2::254")) {
                     assertTrue(routeGet(node, address).contains("dev eth0"), address);
                 }
@@ -300,7 +332,7 @@ class PolicyRoutingRulesTest {
                     assertTrue(routeGet(node, address).contains("unreachable"), address);
                 }
             }
-            rules.apply(RouteConfig.empty(exit.wireGuardPorts()));
+            rules.apply(RouteConfig.empty(exit.wireGuardPorts()), RoutingCheck.NONE);
             assertEquals(before, listRules(node));
         }
     }

@@ -1,0 +1,328 @@
+package io.wgfabric.agent.internal.routing;
+
+import io.wgfabric.agent.internal.routing.PolicyRoutingRules.RoutingState;
+import io.wgfabric.agent.internal.routing.PolicyRoutingRules.Rule;
+import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.underlay.LocalSubnets.AttachedAddress;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck;
+import io.wgfabric.agent.internal.wireguard.RoutingCheck.Fault;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code ip route get} commands that perform a {@link RoutingCheck} in one address family, and the interpretation of
+ * their output. They ask how the kernel would route packets between the overlay and this host, and between the overlay
+ * and each subnet. No packet is sent. Immutable.
+ */
+final class RouteLookups {
+    private static final String LOOPBACK = "lo";
+
+    /** The port of the discard service (RFC 863). */
+    private static final int DISCARD_PORT = 9;
+
+    /** A priority after the agent's overlay rules, and before the kernel's rule for VRFs. */
+    private static final int SUGGESTED_PRIORITY = 500;
+
+    private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
+
+    /** The selectors that can make a rule treat real packets differently from a lookup. */
+    private static final Pattern PACKET_SELECTOR = Pattern.compile("\\b(fwmark|uidrange|ipproto|[sd]port|tos|dscp)\\b");
+
+    private final HostResources resources;
+    private final boolean v4;
+    private final List<Packet> inbound = new ArrayList<>();
+    private final List<Packet> outbound = new ArrayList<>();
+    private final List<SubnetPath> subnets = new ArrayList<>();
+
+    /** A packet that arrives on an interface. One that this host sends arrives on the loopback interface. */
+    private record Packet(Address from, Address to, String link) {
+        String command() {
+            return "route get " + to + " from " + from + (link.equals(LOOPBACK) ? "" : " iif " + link);
+        }
+    }
+
+    /** The packets to and from one host of a subnet. {@code isAttached} is false if a gateway leads to it. */
+    private record SubnetPath(Prefix subnet, boolean isAttached, Packet request, Packet reply) {}
+
+    /** The kernel's response to a lookup, which is empty if it would drop the packet. */
+    private record Route(String text) {
+        boolean isDropped() {
+            return text.isEmpty();
+        }
+
+        boolean isLocal() {
+            return text.startsWith("local ");
+        }
+
+        String link() {
+            return valueOf(text, "dev", "");
+        }
+
+        String describe() {
+            return isDropped() ? "are dropped" : isLocal() ? "stay on this host" : "leave through " + link();
+        }
+    }
+
+    /**
+     * Selects the packets. There are none unless the main interface is up and has its address.
+     *
+     * @param attached the addresses of this host
+     */
+    RouteLookups(RoutingCheck check, boolean v4, HostResources resources, List<AttachedAddress> attached) {
+        this.resources = resources;
+        this.v4 = v4;
+        String main = resources.mainInterface();
+        List<AttachedAddress> underlay = attached.stream()
+                .filter(entry -> !isOverlay(entry.interfaceName()))
+                .toList();
+        // An address that is also on a local network is an address conflict, which is reported as such.
+        Predicate<Address> isUsable = address -> address.isV4() == v4
+                && underlay.stream().noneMatch(entry -> entry.network().contains(address));
+        List<Address> peers = check.peers().stream().filter(isUsable).toList();
+        Optional<Address> own = attached.stream()
+                .filter(entry -> entry.interfaceName().equals(main))
+                .map(AttachedAddress::address)
+                .filter(isUsable.and(check.addresses()::contains))
+                .findFirst();
+        if (own.isEmpty() || peers.isEmpty()) {
+            return;
+        }
+        for (Address peer : peers) {
+            inbound.add(new Packet(peer, own.get(), main));
+            outbound.add(new Packet(own.get(), peer, LOOPBACK));
+        }
+        check.subnets().stream()
+                .filter(subnet -> subnet.isV4() == v4)
+                .forEach(subnet -> findPath(subnet, peers.get(0), underlay).ifPresent(subnets::add));
+    }
+
+    /** Selects a host of the subnet, preferably on an attached network. Empty if this host has no route to it. */
+    private Optional<SubnetPath> findPath(Prefix subnet, Address peer, List<AttachedAddress> underlay) {
+        Optional<AttachedAddress> onLink = underlay.stream()
+                .filter(entry -> entry.length() < entry.address().bits() - 1
+                        && entry.network().overlaps(subnet))
+                .findFirst();
+        Prefix range =
+                onLink.map(AttachedAddress::network).filter(subnet::contains).orElse(subnet);
+        Address first = range.length() == range.address().bits() ? range.address() : range.at(1);
+        return Stream.iterate(first, range::contains, Address::next)
+                .filter(host ->
+                        underlay.stream().noneMatch(entry -> entry.address().equals(host)))
+                .findFirst()
+                .flatMap(host -> onLink.or(() -> findSource(host, underlay))
+                        .map(entry -> new SubnetPath(
+                                subnet,
+                                onLink.isPresent(),
+                                new Packet(peer, host, resources.mainInterface()),
+                                new Packet(host, peer, entry.interfaceName()))));
+    }
+
+    private static Optional<AttachedAddress> findSource(Address destination, List<AttachedAddress> underlay) {
+        return UnderlayAddressFinder.route(destination.toInetAddress(), DISCARD_PORT)
+                .map(route -> Address.of(route.source()))
+                .flatMap(source -> underlay.stream()
+                        .filter(entry -> entry.address().equals(source))
+                        .findFirst());
+    }
+
+    private boolean isOverlay(String link) {
+        return resources.wireGuardInterfaces().contains(link);
+    }
+
+    private List<Packet> packets() {
+        List<Packet> packets = new ArrayList<>(inbound);
+        packets.addAll(outbound);
+        subnets.forEach(path -> packets.addAll(List.of(path.request(), path.reply())));
+        return packets;
+    }
+
+    /** Returns the commands, which must be the first of their batch. */
+    List<String> commands() {
+        return packets().stream().map(Packet::command).toList();
+    }
+
+    /**
+     * Returns the faults: at most one for this host, and one for each subnet.
+     *
+     * @param output the standard output of the {@link #commands}
+     * @param errors the standard error of their batch
+     */
+    List<Fault> evaluate(String output, String errors, RoutingState state) {
+        Set<Integer> failedLines = FAILED_COMMAND
+                .matcher(errors)
+                .results()
+                .map(match -> Integer.parseInt(match.group(1)))
+                .collect(Collectors.toSet());
+        Iterator<String> responses =
+                output.lines().filter(line -> line.matches("\\S.*")).iterator();
+        Map<Packet, Route> routes = new HashMap<>();
+        int line = 0;
+        for (Packet packet : packets()) {
+            boolean hasFailed = failedLines.contains(++line);
+            if (!hasFailed && !responses.hasNext()) {
+                return List.of();
+            }
+            routes.put(packet, new Route(hasFailed ? "" : responses.next()));
+        }
+        Diagnosis diagnosis = new Diagnosis(routes, state.precedingRules());
+        return Stream.concat(
+                        diagnosis.checkHost().stream(),
+                        subnets.stream().flatMap(path -> diagnosis.checkSubnet(path).stream()))
+                .toList();
+    }
+
+    /** Interprets the responses of one run. */
+    private final class Diagnosis {
+        private final Map<Packet, Route> routes;
+        private final List<Rule> precedingRules;
+
+        Diagnosis(Map<Packet, Route> routes, List<Rule> precedingRules) {
+            this.routes = routes;
+            this.precedingRules = precedingRules;
+        }
+
+        private Route route(Packet packet) {
+            return routes.getOrDefault(packet, new Route(""));
+        }
+
+        Optional<Fault> checkHost() {
+            List<Packet> undelivered =
+                    inbound.stream().filter(packet -> !route(packet).isLocal()).toList();
+            List<Packet> unsent = outbound.stream()
+                    .filter(packet -> !isOverlay(route(packet).link()))
+                    .toList();
+            boolean isFatal = (undelivered.size() == inbound.size() || unsent.size() == outbound.size())
+                    && precedingRules.stream()
+                            .noneMatch(
+                                    rule -> PACKET_SELECTOR.matcher(rule.text()).find());
+            return explain(Stream.concat(undelivered.stream(), unsent.stream()).toList(), "", isFatal);
+        }
+
+        Optional<Fault> checkSubnet(SubnetPath path) {
+            Route request = route(path.request());
+            boolean usesExpectedLink = request.link().equals(path.reply().link());
+            String subject = "cannot forward for subnet " + path.subnet() + ": ";
+            for (Packet packet : usesExpectedLink ? List.of(path.request(), path.reply()) : List.of(path.request())) {
+                if (isForwardingOff(packet.link())) {
+                    return Optional.of(new Fault(
+                            false,
+                            subject + "IP forwarding is off on " + packet.link(),
+                            "run: sysctl -w net." + (v4 ? "ipv4.ip_forward" : "ipv6.conf.all.forwarding") + "=1"));
+                }
+            }
+            List<Packet> misrouted = new ArrayList<>();
+            if (request.isDropped()
+                    || isOverlay(request.link())
+                    || (path.isAttached() && !usesExpectedLink && request.text().contains(" via "))) {
+                misrouted.add(path.request());
+            }
+            // Otherwise the link on which replies arrive is unknown.
+            if ((usesExpectedLink || request.isDropped())
+                    && !isOverlay(route(path.reply()).link())) {
+                misrouted.add(path.reply());
+            }
+            return explain(misrouted, subject, false);
+        }
+
+        /**
+         * Describes one of the packets, preferably one that a rule accounts for. The reverse path filter makes such a
+         * rule drop the packets in the other direction too.
+         */
+        private Optional<Fault> explain(List<Packet> misrouted, String subject, boolean isFatal) {
+            return misrouted.stream()
+                    .min(Comparator.comparing(packet -> findCause(packet) == null))
+                    .map(packet -> explain(packet, subject, isFatal));
+        }
+
+        private Fault explain(Packet packet, String subject, boolean isFatal) {
+            String ip = v4 ? "ip " : "ip -6 ";
+            String effect = subject + "packets from " + packet.from() + " to " + packet.to() + ' '
+                    + route(packet).describe();
+            Rule cause = findCause(packet);
+            if (cause == null) {
+                return new Fault(isFatal, effect, "check '" + ip + "rule' and '" + ip + packet.command() + "'");
+            }
+            return new Fault(
+                    isFatal,
+                    effect + " because of routing rule " + cause.priority() + " (" + cause.text() + ")",
+                    "move that rule after the agent's: " + ip + "rule add pref " + SUGGESTED_PRIORITY + ' '
+                            + cause.text() + " && " + ip + cause.command("del"));
+        }
+
+        /** Returns the first rule that precedes the agent's, matches the packet and can have selected its route. */
+        private @Nullable Rule findCause(Packet packet) {
+            Route route = route(packet);
+            String table = valueOf(route.text(), "table", "main");
+            return precedingRules.stream()
+                    .filter(rule -> matches(rule.text(), packet))
+                    .filter(rule -> route.isDropped()
+                            ? !rule.isLocalLookup()
+                            : valueOf(rule.text(), "lookup", "").equals(table))
+                    .min(Comparator.comparing(rule -> rule.text().contains("lookup ")))
+                    .orElse(null);
+        }
+    }
+
+    private static boolean matches(String rule, Packet packet) {
+        boolean selects = contains(valueOf(rule, "from", "all"), packet.from())
+                && contains(valueOf(rule, "to", "all"), packet.to())
+                && valueOf(rule, "iif", packet.link()).equals(packet.link())
+                && valueOf(rule, "oif", "").isEmpty()
+                && !PACKET_SELECTOR.matcher(rule).find();
+        return selects != rule.startsWith("not ");
+    }
+
+    private static boolean contains(String selector, Address address) {
+        if (selector.equals("all")) {
+            return true;
+        }
+        // The kernel keeps the host bits of a selector.
+        String[] parts = selector.split("/", 2);
+        if (parts[0].equals("0")) {
+            parts[0] = address.isV4() ? "0.0.0.0" : "::";
+        }
+        Address network = Address.parse(parts[0]);
+        return Prefix.of(network, parts.length == 1 ? network.bits() : Integer.parseInt(parts[1]))
+                .contains(address);
+    }
+
+    /** Returns the word that follows a keyword in a line of {@code ip}'s output. */
+    private static String valueOf(String line, String keyword, String fallback) {
+        List<String> words = List.of(line.split(" ", -1));
+        int index = words.indexOf(keyword);
+        return index < 0 || index + 1 == words.size() ? fallback : words.get(index + 1);
+    }
+
+    /** An IPv6 lookup ignores these settings, and an IPv4 lookup does not name them as the reason. */
+    private boolean isForwardingOff(String link) {
+        return v4
+                ? hasValue("ipv4/conf/" + link + "/forwarding", "0")
+                : hasValue("ipv6/conf/all/forwarding", "0")
+                        && !hasValue("ipv6/conf/" + link + "/force_forwarding", "1");
+    }
+
+    private static boolean hasValue(String sysctl, String value) {
+        try {
+            return Files.readString(Path.of("/proc/sys/net", sysctl)).strip().equals(value);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

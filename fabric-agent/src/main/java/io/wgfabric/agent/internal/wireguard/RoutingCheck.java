@@ -1,0 +1,55 @@
+package io.wgfabric.agent.internal.wireguard;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import java.util.List;
+
+/**
+ * The addresses between which this host must be able to route packets.
+ *
+ * @param addresses this node's overlay addresses
+ * @param peers the overlay addresses of a few other nodes
+ * @param subnets the subnets that this node routes for other nodes, excluding /0
+ */
+public record RoutingCheck(List<Address> addresses, List<Address> peers, List<Prefix> subnets) {
+    /** Checks nothing. */
+    public static final RoutingCheck NONE = new RoutingCheck(List.of(), List.of(), List.of());
+
+    private static final int MAX_PEERS = 4;
+
+    public RoutingCheck {
+        addresses = List.copyOf(addresses);
+        peers = List.copyOf(peers);
+        subnets = List.copyOf(subnets);
+    }
+
+    /**
+     * A packet that the kernel would misroute.
+     *
+     * @param isFatal whether it is certain that the node can exchange no packets with other nodes in one address family
+     */
+    public record Fault(boolean isFatal, String summary, String remedy) {
+        public String text() {
+            return summary + "; " + remedy;
+        }
+    }
+
+    /** Returns the check for a node. It rarely changes when other nodes join or leave. */
+    public static RoutingCheck of(Netmap netmap, NodeId node) {
+        List<Address> peers = netmap.agents().stream()
+                .filter(member -> !member.id().equals(node))
+                .limit(MAX_PEERS)
+                .flatMap(member -> member.addresses().stream())
+                .toList();
+        return netmap.member(node)
+                .map(self -> new RoutingCheck(
+                        self.addresses(),
+                        peers,
+                        self.subnetRoutes().stream()
+                                .filter(subnet -> subnet.length() > 0)
+                                .toList()))
+                .orElse(NONE);
+    }
+}
