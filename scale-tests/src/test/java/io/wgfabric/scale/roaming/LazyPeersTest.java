@@ -11,6 +11,7 @@ import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,6 +19,20 @@ import org.junit.jupiter.api.Test;
 /** Tests agents that configure a peer only when it is used, as they do in a large cluster. */
 @Tag("connections")
 final class LazyPeersTest extends NamespaceTestBase {
+    private static final String ECHO_SERVER = """
+            $socket = IO::Socket::IP->new(LocalHost => $ARGV[0], LocalPort => 7, Proto => "udp") or die $@;
+            exit if fork;
+            close STDOUT; close STDERR; alarm 120;
+            $socket->send($data) while $socket->recv($data, 100);
+            """;
+
+    /** Sends the numbers 1 to 20 at intervals of 10 ms, and prints the replies. */
+    private static final String ECHO_CLIENT = """
+            $socket = IO::Socket::IP->new(PeerHost => $ARGV[0], PeerPort => 7, Proto => "udp") or die $@;
+            for (1..20) { $socket->send($_); select undef, undef, undef, 0.01 }
+            for (1..20) { IO::Select->new($socket)->can_read(15) or last; $socket->recv($data, 100); print "$data\\n" }
+            """;
+
     private final NodeDriver node = addLazyPeer(addHost("node"));
 
     LazyPeersTest() {
@@ -51,9 +66,13 @@ final class LazyPeersTest extends NamespaceTestBase {
         return from.host().sh("wg show wgf0 peers").contains(to.publicKey());
     }
 
-    private void assertLosesNoPacket(Address target) {
-        String output = node.host().sh("fping -c20 -p10 -t15000 $1 2>&1 || true", target);
-        assertTrue(output.contains("20/20/0%"), output);
+    /** Uses UDP, because connection tracking in Linux 6.1 keeps only one of a new flow's pings that arrive together. */
+    private void assertLosesNoPacket(NodeDriver peer, Address target) {
+        peer.host().sh("perl -MIO::Socket::IP -e \"$1\" $2", ECHO_SERVER, target);
+        String replies = node.host().sh("perl -MIO::Socket::IP -MIO::Select -e \"$1\" $2", ECHO_CLIENT, target);
+        assertEquals(
+                IntStream.rangeClosed(1, 20).boxed().toList(),
+                replies.lines().map(Integer::valueOf).sorted().toList());
     }
 
     @Test
@@ -62,7 +81,7 @@ final class LazyPeersTest extends NamespaceTestBase {
         NodeDriver peer = addUnusedPeer(addHost("neighbor"));
         String status = node.runCliJson("peer", "status").path("peers").toString();
         assertTrue(status.contains(peer.name()) && !status.contains("unreachable"), status);
-        assertLosesNoPacket(peer.v4());
+        assertLosesNoPacket(peer, peer.v4());
         await("a direct path", () -> node.isDirect(peer));
         assertTrue(node.host().sh("ping -c1 $1", peer.v4()).contains("ttl=64"), "later packets take no detour");
 
@@ -88,8 +107,8 @@ final class LazyPeersTest extends NamespaceTestBase {
     @Test
     @Order(2)
     void relayedCheckConfiguresItsSender() {
-        assertLosesNoPacket(addUnusedPeer(addHostBehindNat("nat", NatRouter.Mapping.DEPENDENT))
-                .v6());
+        NodeDriver peer = addUnusedPeer(addHostBehindNat("nat", NatRouter.Mapping.DEPENDENT));
+        assertLosesNoPacket(peer, peer.v6());
     }
 
     @Test
@@ -100,7 +119,7 @@ final class LazyPeersTest extends NamespaceTestBase {
             node.host().sh(command);
             awaitQueue(node);
             NodeDriver peer = addUnusedPeer(addHost("after" + commands.indexOf(command)));
-            assertLosesNoPacket(peer.v4());
+            assertLosesNoPacket(peer, peer.v4());
         }
     }
 
@@ -116,7 +135,7 @@ final class LazyPeersTest extends NamespaceTestBase {
                 "the default route",
                 () -> node.allowedIps(exit).stream().anyMatch(prefix -> prefix.contains(Address.parse("192.0.2.1"))));
         assertTrue(node.allowedIps(exit).stream().noneMatch(prefix -> prefix.contains(unused.v4())));
-        assertLosesNoPacket(unused.v4());
+        assertLosesNoPacket(unused, unused.v4());
         assertTrue(node.runCliJson("peer", "status").toString().contains("0.0.0.0/0"));
     }
 

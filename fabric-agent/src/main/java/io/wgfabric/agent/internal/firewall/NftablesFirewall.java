@@ -1,7 +1,5 @@
 package io.wgfabric.agent.internal.firewall;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.HostResources.Table;
 import io.wgfabric.agent.internal.system.ProcessRunner;
@@ -18,6 +16,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
