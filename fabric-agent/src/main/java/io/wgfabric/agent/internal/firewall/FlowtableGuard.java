@@ -8,7 +8,6 @@ import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange.Protocol;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,8 +31,14 @@ final class FlowtableGuard {
     /** The end of the status {@code [OFFLOAD]} or {@code [HW_OFFLOAD]}. */
     private static final String OFFLOADED = "OFFLOAD]";
 
-    /** The number of deletions for one address family. Each of them scans the kernel's whole table. */
+    /** The number of deletions for one address family. */
     static final int MAX_DELETIONS = 250;
+
+    /** The number of entries that all deletions together may read, which takes seconds. Each reads all marked entries. */
+    static final int MAX_SCANNED_ENTRIES = 1_000_000;
+
+    /** A deletion fails if one of its entries expires meanwhile, so the remaining ones are listed and deleted again. */
+    private static final int MAX_ATTEMPTS = 10;
 
     /** An installed filter. {@code loads} changes when its table was missing, so that any connection may have passed. */
     private record Filter(PacketFilter.Config config, HostInterfaces host, long loads) {}
@@ -67,7 +72,10 @@ final class FlowtableGuard {
         isEnforced = isEnforced && current.equals(filter);
         if (!current.equals(filter) || changes != changeCount) {
             ProcessRunner.Result listing = runner.run("nft", "list", "flowtables");
-            hasFlowtable = !listing.isSuccess() || listing.text().contains("\tflowtable ");
+            if (!listing.isSuccess()) {
+                return "cannot list this host's flowtables: " + listing.errorMessage();
+            }
+            hasFlowtable = listing.text().contains("\tflowtable ");
             filter = current;
             changeCount = changes;
         }
@@ -90,26 +98,42 @@ final class FlowtableGuard {
     }
 
     private void deleteDenied(String family, Filter current) {
-        var deletions = new Deletions();
-        list(family, "", connection -> {
-            if (!connection.isAllowed(current.config(), current.host())) {
-                deletions.add(connection);
+        for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+            var deletions = new Deletions();
+            list(
+                    family,
+                    "",
+                    connection -> deletions.add(connection, connection.isAllowed(current.config(), current.host())));
+            List<ProcessRunner.Result> failures = deletions.selectors().stream()
+                    .map(selector -> delete(family, selector))
+                    .filter(result -> !result.isSuccess())
+                    .toList();
+            if (failures.isEmpty()) {
+                return;
             }
-        });
-        StringBuilder commands = new StringBuilder();
-        deletions.selectors().forEach(selector -> commands.append("-D -f " + family + " -m " + MARK + selector + "\n"));
-        if (!commands.isEmpty()) {
-            // Unlike a single command, a file of commands succeeds even if an entry has just expired.
-            check(runner.run(List.of(CONNTRACK, "-R", "-"), commands.toString().getBytes(StandardCharsets.US_ASCII)));
+            if (attempt == MAX_ATTEMPTS) {
+                check(failures.get(0));
+            }
         }
     }
 
-    /** Selects connections with as few others as {@link #MAX_DELETIONS} permits: by flow, by client, or all. */
+    private ProcessRunner.Result delete(String family, String selector) {
+        String command = CONNTRACK + " -D -f " + family + " -m " + MARK + selector;
+        // The output lists every deleted entry.
+        return runner.forEachLine(List.of(command.split(" ", -1)), line -> {});
+    }
+
+    /** Selects the denied connections with as few others as the limits permit: by flow, by client, or all. */
     static final class Deletions {
         private final Set<String> flows = new HashSet<>();
         private final Set<String> clients = new HashSet<>();
+        private long entries;
 
-        void add(ForwardedConnection connection) {
+        void add(ForwardedConnection connection, boolean isAllowed) {
+            entries++;
+            if (isAllowed) {
+                return;
+            }
             Tuple tuple = connection.received();
             String client = " -s " + tuple.client();
             if (flows.size() <= MAX_DELETIONS) {
@@ -123,10 +147,11 @@ final class FlowtableGuard {
 
         /** Returns the options of each {@code conntrack -D} command, with a leading space. */
         Set<String> selectors() {
-            if (flows.size() <= MAX_DELETIONS) {
-                return flows;
-            }
-            return clients.size() <= MAX_DELETIONS ? clients : Set.of("");
+            return fits(flows) ? flows : fits(clients) ? clients : Set.of("");
+        }
+
+        private boolean fits(Set<String> selectors) {
+            return selectors.size() <= MAX_DELETIONS && (selectors.size() - 1) * entries <= MAX_SCANNED_ENTRIES;
         }
     }
 

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.firewall;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import java.util.List;
 import java.util.Objects;
@@ -102,7 +103,17 @@ record ForwardedConnection(Tuple received, Tuple sent) {
 
     private static boolean hasRule(Tuple tuple, PacketFilter.Config config) {
         PacketFilter.Policy policy = config.policy();
-        return policy == null || policy.rules().stream().anyMatch(rule -> tuple.matches(rule, config));
+        return policy == null
+                || policy.rules().stream().anyMatch(rule -> tuple.matches(rule, config))
+                || isClusterService(tuple, policy, config);
+    }
+
+    private static boolean isClusterService(Tuple tuple, PacketFilter.Policy policy, PacketFilter.Config config) {
+        return ClusterServices.PORTS.stream().anyMatch(tuple::isIn)
+                && contains(config.pools(), tuple.client())
+                && contains(config.pools(), tuple.server())
+                && !contains(config.devices(), tuple.server())
+                && policy.serviceRules().stream().anyMatch(rule -> tuple.matches(rule, config));
     }
 
     private static boolean isLocal(Address address, PacketFilter.Config config) {

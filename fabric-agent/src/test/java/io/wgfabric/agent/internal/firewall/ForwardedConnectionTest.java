@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,7 @@ class ForwardedConnectionTest {
                 prefixes("100.64.0.9/32"),
                 new ForwardingConfigurator.Config(
                         isHub, pools, prefixes(subnets), prefixes("10.2.0.0/24 172.16.0.0/12")),
-                rules == null ? null : new PacketFilter.Policy(rules, List.of()),
+                rules == null ? null : new PacketFilter.Policy(rules, List.of(new FilterRule(pools, pools, null))),
                 List.of(new FilterRule(pools, pools, List.of(PortRange.parse("tcp/7")))));
     }
 
@@ -120,15 +121,36 @@ class ForwardedConnectionTest {
     @Test
     void deletesByFlowThenByClientThenAll() {
         var deletions = new FlowtableGuard.Deletions();
-        deletions.add(connection("100.64.0.2 10.1.0.5 80"));
+        deletions.add(connection("100.64.0.2 10.1.0.5 80"), false);
         assertEquals(Set.of(" -s 100.64.0.2 -d 10.1.0.5 -p tcp --dport 80"), deletions.selectors());
 
         IntStream.range(0, FlowtableGuard.MAX_DELETIONS)
-                .forEach(i -> deletions.add(connection("100.64.0.2 10.1.0.5 " + (1000 + i))));
+                .forEach(i -> deletions.add(connection("100.64.0.2 10.1.0.5 " + (1000 + i)), false));
         assertEquals(Set.of(" -s 100.64.0.2"), deletions.selectors());
 
         IntStream.range(0, FlowtableGuard.MAX_DELETIONS)
-                .forEach(i -> deletions.add(connection("100.64.1." + i + " 10.1.0.5 80")));
+                .forEach(i -> deletions.add(connection("100.64.1." + i + " 10.1.0.5 80"), false));
         assertEquals(Set.of(""), deletions.selectors());
+    }
+
+    @Test
+    void deletesByClientIfEachDeletionReadsManyEntries() {
+        var deletions = new FlowtableGuard.Deletions();
+        ForwardedConnection allowed = connection("100.64.0.3 10.1.0.5 80");
+        IntStream.range(0, FlowtableGuard.MAX_SCANNED_ENTRIES).forEach(i -> deletions.add(allowed, true));
+        assertEquals(Set.of(), deletions.selectors());
+
+        deletions.add(connection("100.64.0.2 10.1.0.5 80"), false);
+        deletions.add(connection("100.64.0.2 10.1.0.5 81"), false);
+        assertEquals(Set.of(" -s 100.64.0.2"), deletions.selectors());
+    }
+
+    @Test
+    void allowsClusterServicesBetweenNodesWithoutRule() {
+        PacketFilter.Config config = config(true, "10.1.0.0/24", List.of());
+        String port = " " + ClusterServices.DNS_PORT;
+        assertTrue(connection("100.64.0.2 100.64.0.3" + port).isAllowed(config, HOST));
+        assertFalse(connection("100.64.0.2 100.64.0.9" + port).isAllowed(config, HOST));
+        assertFalse(connection("100.64.0.2 10.1.0.5" + port).isAllowed(config, HOST));
     }
 }
