@@ -216,7 +216,7 @@ public record LocalNodeStatus(
         return name == null
                 ? List.of()
                 : new PolicyRoutingRules(new ProcessRunner(List.of()), new HostResources(name))
-                        .check(RoutingCheck.of(netmap, identity.node()));
+                        .check(RoutingCheck.of(netmap, identity.node(), RoutingCheck.DIAGNOSTIC_PEERS));
     }
 
     /** Finds the host firewall rules that block overlay traffic. Both incoming and forwarded traffic count. */

@@ -525,7 +525,7 @@ public final class ReconcileLoop {
             paths.commit(netmap);
             reporter.health().onBackendSuccess();
         } finally {
-            applyLeakGuardAndRoutes(routeConfig, RoutingCheck.of(netmap, self.id()));
+            applyLeakGuardAndRoutes(routeConfig, RoutingCheck.of(netmap, self.id(), RoutingCheck.ROUTINE_PEERS));
         }
 
         gateway.reconcile(netmap, self, desired.mtu(), networks);

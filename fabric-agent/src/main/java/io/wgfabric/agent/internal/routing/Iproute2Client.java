@@ -9,6 +9,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -37,11 +40,15 @@ public final class Iproute2Client {
                     + " || cat \"$conf/$0/rp_filter\" \"$conf/all/rp_filter\"";
 
     private static final int STRICT_RP_FILTER = 1;
+    private static final Logger LOGGER = System.getLogger(Iproute2Client.class.getName());
 
     private static final int MAIN_METRIC = 1000;
     private static final int SPARE_METRIC = 500;
 
     private final ProcessRunner runner;
+
+    /** The interfaces whose strict reverse path filter has been logged. */
+    private final Set<String> strictInterfaces = ConcurrentHashMap.newKeySet();
 
     public Iproute2Client(ProcessRunner runner) {
         this.runner = runner;
@@ -230,7 +237,8 @@ public final class Iproute2Client {
 
     /**
      * Like {@link #setLooseRpFilter}, if another program has made the filter strict. udev applies the host's sysctl
-     * settings to each new interface, and {@code sysctl --system} to all. Starts no process otherwise.
+     * settings to each new interface, and {@code sysctl --system} to all. Starts no process otherwise. Only logs a
+     * failure, which loses packets during a key rotation but must not stop the maintenance of routes.
      */
     public void restoreLooseRpFilter(String name) {
         try {
@@ -240,6 +248,10 @@ public final class Iproute2Client {
             }
         } catch (IOException e) {
             // The interface does not exist.
+        } catch (NetworkConfigException e) {
+            if (strictInterfaces.add(name)) {
+                LOGGER.log(Level.WARNING, "Key rotations can lose packets, because {0}", e.getMessage());
+            }
         }
     }
 

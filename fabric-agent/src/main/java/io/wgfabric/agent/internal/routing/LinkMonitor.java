@@ -26,7 +26,8 @@ public final class LinkMonitor {
     /** Matches events for a global-scope address on any interface. */
     private static final Pattern ADDRESS_EVENT = Pattern.compile("^(?:Deleted )?\\d+: .* inet6? .* scope global.*");
 
-    private static final Pattern FORWARDING_DISABLED = Pattern.compile("^inet6? \\S+ forwarding off.*");
+    /** Matches a change of this one setting. The event for a new interface lists all its settings. */
+    private static final Pattern FORWARDING_DISABLED = Pattern.compile("inet6? \\S+ forwarding off *");
 
     private static final int NETLINK_PORT = 2;
     private static final int NETLINK_GROUPS = 3;

@@ -221,10 +221,11 @@ final class RouteLookups {
             String subject = "cannot forward for subnet " + path.subnet() + ": ";
             for (Packet packet : usesExpectedLink ? List.of(path.request(), path.reply()) : List.of(path.request())) {
                 if (isForwardingOff(packet.link())) {
+                    String scope = v4 ? "ipv4/conf/" + packet.link() : "ipv6/conf/all";
                     return Optional.of(new Fault(
                             false,
                             subject + "IP forwarding is off on " + packet.link(),
-                            "run: sysctl -w net." + (v4 ? "ipv4.ip_forward" : "ipv6.conf.all.forwarding") + "=1"));
+                            "run: sysctl -w net/" + scope + "/forwarding=1"));
                 }
             }
             List<Packet> misrouted = new ArrayList<>();

@@ -10,14 +10,18 @@ import java.util.List;
  * The addresses between which this host must be able to route packets.
  *
  * @param addresses this node's overlay addresses
- * @param peers the overlay addresses of a few other nodes
+ * @param peers the overlay addresses of other nodes
  * @param subnets the subnets that this node routes for other nodes, excluding /0
  */
 public record RoutingCheck(List<Address> addresses, List<Address> peers, List<Prefix> subnets) {
     /** Checks nothing. */
     public static final RoutingCheck NONE = new RoutingCheck(List.of(), List.of(), List.of());
 
-    private static final int MAX_PEERS = 4;
+    /** The number of peers that the agent checks whenever routing changes. */
+    public static final int ROUTINE_PEERS = 4;
+
+    /** The number of peers that a diagnostic command checks. The errors of all lookups must fit in one command's output. */
+    public static final int DIAGNOSTIC_PEERS = 256;
 
     public RoutingCheck {
         addresses = List.copyOf(addresses);
@@ -37,10 +41,10 @@ public record RoutingCheck(List<Address> addresses, List<Address> peers, List<Pr
     }
 
     /** Returns the check for a node. It rarely changes when other nodes join or leave. */
-    public static RoutingCheck of(Netmap netmap, NodeId node) {
+    public static RoutingCheck of(Netmap netmap, NodeId node, int maxPeers) {
         List<Address> peers = netmap.agents().stream()
                 .filter(member -> !member.id().equals(node))
-                .limit(MAX_PEERS)
+                .limit(maxPeers)
                 .flatMap(member -> member.addresses().stream())
                 .toList();
         return netmap.member(node)
