@@ -36,7 +36,8 @@ final class HubAndSpokeTest extends NamespaceTestBase {
                 "the " + topology + " topology to take effect",
                 () -> spoke.allowedIps(router).isEmpty() != direct
                         && router.allowedIps(spoke).isEmpty() != direct
-                        && spoke.reaches(router.v4()));
+                        && spoke.reaches(router.v4())
+                        && router.reaches(spoke.v6()));
     }
 
     /** Measures pings between the spokes while an action runs. One direction uses IPv4, the other IPv6. */
