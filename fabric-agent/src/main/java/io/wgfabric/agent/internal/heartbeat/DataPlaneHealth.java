@@ -18,9 +18,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if a reconcile pass
- * hangs, if the agent cannot share its ports, if the kernel misroutes its packets, or if it reaches no relay and no peer. Unreachable peers alone never
- * count, because the fault may be theirs. Thread-safe.
+ * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if a reconcile pass hangs, if the
+ * agent cannot share its ports, if the kernel misroutes its packets, or if it reaches no relay and no peer. Unreachable
+ * peers alone never count, because the fault may be theirs. Thread-safe.
  */
 public final class DataPlaneHealth {
     private static final Logger LOGGER = System.getLogger(DataPlaneHealth.class.getName());

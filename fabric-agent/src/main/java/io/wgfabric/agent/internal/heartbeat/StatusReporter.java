@@ -55,9 +55,7 @@ public final class StatusReporter {
 
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
-    /**
-     * How often the host's subnets are read, in case a change notification was missed.
-     */
+    /** How often the host's subnets are read, in case a change notification was missed. */
     private static final Duration NETWORK_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** The most peers that a node without a relay pings to learn whether it is isolated. */
