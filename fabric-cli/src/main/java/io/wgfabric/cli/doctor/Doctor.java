@@ -79,6 +79,10 @@ final class Doctor {
         if (installation.node() != null || operatorFile == null) {
             checkHost(installation);
         }
+        if (findings.stream().anyMatch(HostPrerequisiteChecks::dropsConnections)) {
+            // Every connection attempt would time out, and blame a port or a manager.
+            return;
+        }
         if (installation.node() == null && operatorFile == null) {
             checkDefaultPorts();
         }

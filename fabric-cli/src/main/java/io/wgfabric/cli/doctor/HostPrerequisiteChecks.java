@@ -195,7 +195,14 @@ final class HostPrerequisiteChecks {
         return List.of(
                 percent < FULL_CONNTRACK_PERCENT
                         ? warning("conntrack", message + "; when it is full, this host" + effect, remedy)
-                        : failed("conntrack", message + ", so this host" + effect, remedy));
+                        : failed(
+                                "conntrack",
+                                message + ", so this host" + effect,
+                                remedy + "; then run 'fabric doctor' again for the remaining checks"));
+    }
+
+    static boolean dropsConnections(DiagnosticResult finding) {
+        return finding.check().equals("conntrack") && finding.severity() == DiagnosticResult.Severity.FAILED;
     }
 
     static DiagnosticResult checkDisk(Path directory, long freeBytes) {

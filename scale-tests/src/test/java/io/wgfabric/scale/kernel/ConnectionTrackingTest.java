@@ -109,6 +109,7 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     void reset() {
         flows.closeFlows();
         removeFlowtable();
+        router.host().sh("for f in ipv4 ipv6; do conntrack -D -f $f -m 0x10000000/0x10000000 || :; done");
     }
 
     private void addFlowtable(String devices) {
@@ -155,9 +156,13 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     private void assertOffloaded(List<Flow> expected) {
         flows.request(expected);
         flows.push(expected);
-        assertEquals(
-                expected.size(),
-                router.host().sh("conntrack -L -u OFFLOAD 2>/dev/null").lines().count());
+        String listing = router.host().sh("conntrack -L -u OFFLOAD 2>/dev/null");
+        // A closed connection of an earlier test may remain, and differs only in its client port.
+        long offloaded = listing.lines()
+                .map(line -> line.replaceFirst("^(\\w+) .*?(src=\\S+ dst=\\S+) sport=\\d+ (dport=\\d+).*", "$1 $2 $3"))
+                .distinct()
+                .count();
+        assertEquals(expected.size(), offloaded, listing);
     }
 
     /** The servers send first, which breaks a masqueraded connection that has lost its entry. */
@@ -315,6 +320,7 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
             String report = router.host().runProgram(List.of("doctor")).out().replaceAll("\\s+", " ");
             assertTrue(report.contains("conntrack FAILED the connection tracking table has "), report);
             assertTrue(report.contains("sysctl -w net.netfilter.nf_conntrack_max=4000"), report);
+            assertFalse(report.contains("listening"), report);
 
             router.host().nft(recipe);
 
