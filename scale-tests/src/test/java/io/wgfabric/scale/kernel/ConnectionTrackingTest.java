@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
@@ -157,12 +158,15 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
         flows.request(expected);
         flows.push(expected);
         String listing = router.host().sh("conntrack -L -u OFFLOAD 2>/dev/null");
-        // A closed connection of an earlier test may remain, and differs only in its client port.
-        long offloaded = listing.lines()
-                .map(line -> line.replaceFirst("^(\\w+) .*?(src=\\S+ dst=\\S+) sport=\\d+ (dport=\\d+).*", "$1 $2 $3"))
-                .distinct()
-                .count();
-        assertEquals(expected.size(), offloaded, listing);
+        for (Flow flow : expected) {
+            String entry = "(?m)^%s .* src=%s dst=%s sport=\\d+ dport=%d "
+                    .formatted(
+                            flow.port().protocol().text(),
+                            flow.from(),
+                            flow.to(),
+                            flow.port().first());
+            assertTrue(Pattern.compile(entry).matcher(listing).find(), flow + " is not in:\n" + listing);
+        }
     }
 
     /** The servers send first, which breaks a masqueraded connection that has lost its entry. */
