@@ -3,6 +3,7 @@ package io.wgfabric.scale.bench;
 import static io.wgfabric.scale.bench.BenchmarkedBuild.BASELINE;
 import static io.wgfabric.scale.bench.BenchmarkedBuild.CURRENT;
 import static io.wgfabric.scale.bench.Iperf.measureBitsPerSecond;
+import static java.util.Objects.requireNonNull;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -109,7 +110,7 @@ public final class BuildComparisonBenchmark {
             List<BenchmarkedBuild> order = new ArrayList<>(builds);
             for (int round = 0; round < BenchmarkRun.intOption("transfers", 12); round++) {
                 run.sampleLoadAverage();
-                order.forEach(build -> measureTransfers(build, clusters.get(build)));
+                order.forEach(build -> measureTransfers(build, requireNonNull(clusters.get(build))));
                 Collections.reverse(order);
             }
             Duration period = Duration.ofSeconds(BenchmarkRun.intOption("idle", 120));
@@ -120,7 +121,9 @@ public final class BuildComparisonBenchmark {
                 before.forEach((build, millis) -> recordSample(
                         "idle agent, CPU ms per minute",
                         build,
-                        (cpuMillis(clusters.get(build).node("p1")) - millis) * 60 / period.toSeconds()));
+                        (cpuMillis(requireNonNull(clusters.get(build)).node("p1")) - millis)
+                                * 60
+                                / period.toSeconds()));
             }
         } finally {
             clusters.values().forEach(ClusterDriver::close);

@@ -53,7 +53,7 @@ final class NotrackTest extends MultiSiteTestBase {
         cluster.node(node).host().nft(NOTRACK);
         List<Flow> allowed = new ArrayList<>();
         for (Party client : List.of(peer, site, phone)) {
-            for (Party server : client == site ? List.of(gateway, office) : List.of(gateway, office, internet)) {
+            for (Party server : client.equals(site) ? List.of(gateway, office) : List.of(gateway, office, internet)) {
                 allowed.addAll(open(client, server, 80));
                 var unused = open(client, server, 81);
             }
