@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.policy.DualStackHost;
 import io.wgfabric.scale.policy.FlowDriver;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.scale.policy.RecordedFlows;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -43,7 +43,7 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     private static final int KEPT = 80;
     private static final int REVOKED = 81;
 
-    private record Party(NamespaceTestHost host, Address v4, Address v6) {}
+    private record Party(NamespaceTestHost host, Address v4, Address v6) implements DualStackHost {}
 
     private final NodeDriver router = cluster.manager();
     private final FlowDriver flows = new FlowDriver();
@@ -83,14 +83,7 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     private Party addInternet() {
         Party uplink = addNetwork("wan", "100.100.0.2", "fd00:100::2");
         var server = new Party(uplink.host(), Address.parse("192.0.2.77"), Address.parse("2001:db8:77::2"));
-        server.host().sh("ip addr add $1 dev lo; ip addr add $2 dev lo", server.v4(), server.v6());
-        router.host()
-                .sh(
-                        "ip route add $1 via $2; ip route add $3 via $4",
-                        server.v4(),
-                        uplink.v4(),
-                        server.v6(),
-                        uplink.v6());
+        uplink.addRoutedAddresses(server.v4(), server.v6(), router.host());
         return server;
     }
 
@@ -131,21 +124,12 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
                 .formatted(EVERYWHERE, KEPT, last));
     }
 
-    private List<Flow> open(Party client, Party server, int port) {
-        List<Flow> opened = new ArrayList<>();
-        for (String ports : List.of("tcp/" + port, "udp/" + port)) {
-            opened.add(flows.open(client.host(), client.v4(), server.host(), server.v4(), ports));
-            opened.add(flows.open(client.host(), client.v6(), server.host(), server.v6(), ports));
-        }
-        return opened;
-    }
-
     private List<Flow> openAll(int port) {
         return Stream.of(
-                        open(alice, lan, port),
-                        open(alice, internet, port),
-                        open(alice, bob, port),
-                        open(lan, bob, port))
+                        flows.open(alice, lan, port),
+                        flows.open(alice, internet, port),
+                        flows.open(alice, bob, port),
+                        flows.open(lan, bob, port))
                 .flatMap(List::stream)
                 .toList();
     }
@@ -249,9 +233,9 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     void withdrawnRouteEndsItsConnectionsWithoutPolicy() {
         removePolicy();
         addFlowtable("lan0, wan0, wgf0d");
-        List<Flow> toInternet = open(alice, internet, KEPT);
-        List<Flow> toBob = open(alice, bob, KEPT);
-        assertOffloaded(both(both(toInternet, toBob), open(alice, lan, KEPT)));
+        List<Flow> toInternet = flows.open(alice, internet, KEPT);
+        List<Flow> toBob = flows.open(alice, bob, KEPT);
+        assertOffloaded(both(both(toInternet, toBob), flows.open(alice, lan, KEPT)));
 
         change("node", "routes", router.name(), "--approve", INTERNET);
         flows.request(both(toInternet, toBob));
@@ -265,8 +249,8 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     void removedDeviceLosesItsConnections() {
         change("node", "routes", router.name(), "--approve", LAN);
         addFlowtable("lan0, wan0, wgf0d");
-        List<Flow> kept = open(alice, lan, KEPT);
-        assertOffloaded(Stream.of(kept, open(bob, lan, KEPT), open(alice, bob, KEPT))
+        List<Flow> kept = flows.open(alice, lan, KEPT);
+        assertOffloaded(Stream.of(kept, flows.open(bob, lan, KEPT), flows.open(alice, bob, KEPT))
                 .flatMap(List::stream)
                 .toList());
 
@@ -335,7 +319,7 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
             Files.writeString(limit, before);
         }
         flows.closeFlows();
-        List<Flow> throughOverlay = both(open(alice, lan, KEPT), open(lan, alice, KEPT));
+        List<Flow> throughOverlay = both(flows.open(alice, lan, KEPT), flows.open(lan, alice, KEPT));
         flows.request(throughOverlay);
         flows.push(throughOverlay);
     }

@@ -8,6 +8,7 @@ import io.wgfabric.scale.probe.ProbeClient;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -41,6 +42,16 @@ public final class FlowDriver {
     /** Prepares a flow. Its first packet is sent by {@link #request}. */
     public Flow open(NamespaceTestHost client, Address from, NamespaceTestHost server, Address to, String port) {
         return open(client, from, server, to, port, Integer.BYTES);
+    }
+
+    /** Prepares a TCP flow and a UDP flow in each address family. */
+    public List<Flow> open(DualStackHost client, DualStackHost server, int port) {
+        List<Flow> opened = new ArrayList<>();
+        for (String ports : List.of("tcp/" + port, "udp/" + port)) {
+            opened.add(open(client.host(), client.v4(), server.host(), server.v4(), ports));
+            opened.add(open(client.host(), client.v6(), server.host(), server.v6(), ports));
+        }
+        return opened;
     }
 
     /** Prepares a flow whose UDP datagrams have the given size. */

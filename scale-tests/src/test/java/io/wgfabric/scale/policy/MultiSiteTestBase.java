@@ -28,7 +28,7 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
     static final String SITE_SUBNETS = "10.3.2.0/24,fd00:32::/64";
 
     /** A host with one of its address pairs. {@code node} is the host of the node that it is, or is attached to. */
-    record Party(NamespaceTestHost host, NamespaceTestHost node, Address v4, Address v6) {
+    record Party(NamespaceTestHost host, NamespaceTestHost node, Address v4, Address v6) implements DualStackHost {
         static Party of(NodeDriver node) {
             return new Party(node.host(), node.host(), node.v4(), node.v6());
         }
@@ -123,14 +123,7 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
         Party uplink = addLan(office.node(), "internet", "wan0", "100.100.0.2", "fd00:100::2");
         Party server =
                 new Party(uplink.host(), uplink.node(), Address.parse("192.0.2.77"), Address.parse("2001:db8:77::2"));
-        server.host().sh("ip addr add $1 dev lo; ip addr add $2 dev lo", server.v4(), server.v6());
-        server.node()
-                .sh(
-                        "ip route add $1 via $2; ip route add $3 via $4",
-                        server.v4(),
-                        uplink.v4(),
-                        server.v6(),
-                        uplink.v6());
+        uplink.addRoutedAddresses(server.v4(), server.v6(), server.node());
         return server;
     }
 

@@ -37,15 +37,6 @@ final class NotrackTest extends MultiSiteTestBase {
         }
     }
 
-    private List<Flow> open(Party client, Party server, int port) {
-        List<Flow> opened = new ArrayList<>();
-        for (String ports : List.of("tcp/" + port, "udp/" + port)) {
-            opened.add(flows.open(client.host(), client.v4(), server.host(), server.v4(), ports));
-            opened.add(flows.open(client.host(), client.v6(), server.host(), server.v6(), ports));
-        }
-        return opened;
-    }
-
     /** The peer is a client, the router has clients in its subnet, and the gateway serves or forwards all flows. */
     @ParameterizedTest
     @ValueSource(strings = {"peer", "router", "gateway"})
@@ -54,8 +45,8 @@ final class NotrackTest extends MultiSiteTestBase {
         List<Flow> allowed = new ArrayList<>();
         for (Party client : List.of(peer, site, phone)) {
             for (Party server : client.equals(site) ? List.of(gateway, office) : List.of(gateway, office, internet)) {
-                allowed.addAll(open(client, server, 80));
-                var unused = open(client, server, 81);
+                allowed.addAll(flows.open(client, server, 80));
+                var unused = flows.open(client, server, 81);
             }
         }
 
@@ -94,7 +85,7 @@ final class NotrackTest extends MultiSiteTestBase {
                   chain seen { type filter hook input priority 400; th dport 8080 ct state != untracked counter; }
                 }
                 """);
-        List<Flow> local = open(office, office.lanRouter(), 8080);
+        List<Flow> local = flows.open(office, office.lanRouter(), 8080);
 
         flows.request(local);
         flows.push(local);
@@ -111,7 +102,7 @@ final class NotrackTest extends MultiSiteTestBase {
                   chain seen { type filter hook input priority 400; ct zone 7 counter; }
                 }
                 """);
-        List<Flow> allowed = open(peer, gateway, 80);
+        List<Flow> allowed = flows.open(peer, gateway, 80);
 
         flows.request(allowed);
         flows.push(allowed);
