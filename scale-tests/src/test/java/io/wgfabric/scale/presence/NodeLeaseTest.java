@@ -72,8 +72,10 @@ final class NodeLeaseTest extends NamespaceTestBase {
     private Set<String> nodesWithStatus(List<NodeDriver> managers, Predicate<String> status) {
         Set<String> names = new TreeSet<>();
         for (NodeDriver manager : managers) {
-            for (JsonNode row :
-                    cluster.restClient().get(manager, "/v1/nodes").orElseThrow().path("items")) {
+            JsonNode page = cluster.restClient()
+                    .get(manager, "/v1/nodes", Await.DEFAULT_TIMEOUT)
+                    .orElseThrow();
+            for (JsonNode row : page.path("items")) {
                 if (status.test(row.path("status").asString())) {
                     names.add(row.path("name").asString());
                 }
