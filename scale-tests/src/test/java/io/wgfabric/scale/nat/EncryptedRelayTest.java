@@ -178,6 +178,8 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     @Test
     @Order(4)
     void returnsToUdpAndToDirectPathWithoutLoss() {
+        // Wake the pairs first: Linux 6.1 drops some of the pings that have waited for an idle peer.
+        Stream.of(open, symmetric1).forEach(peer -> noUdp.machine().awaitPing(peer.v4()));
         PingStats stats = noUdp.startPing(open.v4(), PING_INTERVAL)
                 .and(noUdp.startPing(symmetric1.v4(), PING_INTERVAL))
                 .measureDuring(() -> {
