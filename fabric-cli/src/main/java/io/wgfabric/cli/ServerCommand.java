@@ -140,7 +140,6 @@ final class ServerCommand {
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             printStartupMessage(server, options, out);
             out.flush();
-            IdleHeapShrinker.start();
             boolean removed = server.awaitStop();
             Throwable failure = server.haltCause();
             if (removed) {
