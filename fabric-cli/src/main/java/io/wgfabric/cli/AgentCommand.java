@@ -9,8 +9,6 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
-import io.wgfabric.cli.logging.ConsoleLogging;
-import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.cli.userspace.UserspaceDaemon;
@@ -25,21 +23,14 @@ import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
 import java.net.SocketException;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Base class of the commands that run an agent: {@code fabric peer join} and {@code fabric peer run}. Picocli would
- * noticeably delay tunnel startup, so {@link FastArgParser} parses simple command lines, and picocli handles only help,
- * usage errors and rare options.
- */
+/** Base class of the commands that run an agent: {@code fabric peer join} and {@code fabric peer run}. */
 abstract class AgentCommand implements Callable<Integer> {
     @Mixin
     LocalNodeOptions nodeOptions = new LocalNodeOptions();
@@ -55,15 +46,6 @@ abstract class AgentCommand implements Callable<Integer> {
 
     @Mixin
     UserspaceOptions userspaceOptions = new UserspaceOptions();
-
-    /** Reads this command's options without picocli. Throws IllegalArgumentException if one is missing or malformed. */
-    void readOptions(FastArgParser parser) {
-        nodeOptions.readOptions(parser);
-        logOptions.readOptions(parser);
-        agentOptions.readOptions(parser);
-        managerOption.readOptions(parser);
-        userspaceOptions.readOptions(parser);
-    }
 
     /** Returns what decides whether to join again after the node's removal, or null if this process never does. */
     @Nullable Predicate<Agent> rejoinCondition() {
@@ -101,36 +83,6 @@ abstract class AgentCommand implements Callable<Integer> {
                 () -> nodeOptions.println(message),
                 rejoinCondition(),
                 nodeOptions.out());
-    }
-
-    /** Parses the arguments after {@code fabric peer}. Needs at least one. Empty if only picocli can parse them. */
-    static Optional<AgentCommand> tryParse(List<String> args, Map<String, String> environment) {
-        AgentCommand command = switch (args.get(0)) {
-            case "join" -> new JoinCommand();
-            case "run" -> new RunCommand();
-            default -> null;
-        };
-        if (command == null) {
-            return Optional.empty();
-        }
-        try {
-            FastArgParser parser = new FastArgParser(args.subList(1, args.size()), environment);
-            command.readOptions(parser);
-            return parser.isFullyConsumed() ? Optional.of(command) : Optional.empty();
-        } catch (IllegalArgumentException e) {
-            // Fall back to picocli, which either parses the arguments or reports the error.
-            return Optional.empty();
-        }
-    }
-
-    /** Runs this command without picocli and returns its exit status. */
-    int run(String commandName) {
-        ConsoleLogging.configure(Level.INFO, false);
-        try {
-            return call();
-        } catch (Exception e) {
-            return RootCommand.reportFailure(e, nodeOptions.err(), commandName, false);
-        }
     }
 
     @Command(
@@ -191,18 +143,6 @@ abstract class AgentCommand implements Callable<Integer> {
 
         /** Whether the node is ephemeral, so that the managers remove it during a long outage. */
         private boolean ephemeral;
-
-        @Override
-        void readOptions(FastArgParser parser) {
-            super.readOptions(parser);
-            credential.readOptions(parser);
-            name = parser.consume("--name").orElse(null);
-            interfaceName = parser.consume("--interface").orElse(interfaceName);
-            advertise = parser.consume("--advertise").orElse(null);
-            wireguardPort =
-                    parser.consume("--wireguard-port").map(Integer::valueOf).orElse(null);
-            sparePort = parser.consume("--spare-port").map(Integer::valueOf).orElse(null);
-        }
 
         @Override
         public Integer call() throws IOException, InterruptedException {

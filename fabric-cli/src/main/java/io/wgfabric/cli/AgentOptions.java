@@ -3,7 +3,6 @@ package io.wgfabric.cli;
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
-import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -35,12 +34,6 @@ final class AgentOptions {
             description = "Write this node's metrics to FILE for the Prometheus node_exporter textfile collector,"
                     + " which reads *.prom files (env FABRIC_METRICS_FILE). Default: disabled.")
     private @Nullable Path metricsFile;
-
-    void readOptions(FastArgParser parser) {
-        metricsFile = parser.consume("--metrics-file", "FABRIC_METRICS_FILE")
-                .map(Path::of)
-                .orElse(null);
-    }
 
     /** Prints the message, starts the agent and calls {@link #supervise}. The given managers are tried first. */
     boolean runAgent(

@@ -24,7 +24,6 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,9 +58,10 @@ public final class FabricMain {
         if (arguments.length > 0 && arguments[0].equals("server")) {
             rejectJavaSerialization();
         }
-        int status = !startsNode(arguments)
-                ? delegate(List.of(arguments))
-                : arguments[0].equals("peer") ? runAgent(arguments) : NOT_HANDLED;
+        if (startsNode(arguments) && arguments[0].equals("peer")) {
+            prepareAgent(arguments[1].equals("join"));
+        }
+        int status = startsNode(arguments) ? NOT_HANDLED : delegate(List.of(arguments));
         return status == NOT_HANDLED ? RootCommand.run(arguments) : status;
     }
 
@@ -75,13 +75,10 @@ public final class FabricMain {
         }
     }
 
-    private static int runAgent(String[] arguments) {
+    private static void prepareAgent(boolean joining) {
         TlsContexts.restrictToP256();
-        new StartupClassPreloader(arguments[1].equals("join")).start();
+        new StartupClassPreloader(joining).start();
         NativeCryptoInstaller.allowOnDemand();
-        Optional<AgentCommand> command =
-                AgentCommand.tryParse(List.of(arguments).subList(1, arguments.length), System.getenv());
-        return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_HANDLED;
     }
 
     static boolean startsNode(String[] arguments) {

@@ -4,7 +4,6 @@ import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
-import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -52,15 +51,6 @@ final class JoinCredentialOptions {
 
     /** Set once an ephemeral node has been removed after an outage. */
     private @Nullable EnrollmentClient rejoinClient;
-
-    void readOptions(FastArgParser parser) {
-        token = parser.consume("--token", "FABRIC_TOKEN").orElse(null);
-        idTokenFile = parser.consume("--id-token-file", "FABRIC_ID_TOKEN_FILE").orElse(null);
-        pin = parser.consume("--pin", "FABRIC_PIN").orElse(null);
-        if (token == null && idTokenFile == null) {
-            throw new IllegalArgumentException("missing --token or --id-token-file");
-        }
-    }
 
     /** An empty environment variable counts as unset. */
     private static boolean isSet(@Nullable String value) {

@@ -1,7 +1,6 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.cli.logging.ConsoleLogging;
-import io.wgfabric.cli.support.FastArgParser;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
@@ -25,12 +24,6 @@ final class LoggingOptions {
             description =
                     "Log format: text, or json for one JSON object per line (env FABRIC_LOG_FORMAT). Default: text.")
     private LogFormat format = LogFormat.TEXT;
-
-    void readOptions(FastArgParser parser) {
-        format = LogFormat.valueOf(parser.consume("--log-format", "FABRIC_LOG_FORMAT")
-                .orElse("text")
-                .toUpperCase(Locale.ROOT));
-    }
 
     void apply() {
         if (format == LogFormat.JSON) {

@@ -1,6 +1,5 @@
 package io.wgfabric.cli;
 
-import static io.wgfabric.cli.RootCommand.utf8Writer;
 import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 
 import io.wgfabric.agent.internal.local.AgentApiClient;
@@ -18,7 +17,6 @@ import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
@@ -112,16 +110,12 @@ public @Command(
             return new LocalNodeStore(PeerDataDirectory.findAgent(dataDir));
         }
 
-        void readOptions(FastArgParser parser) {
-            dataDir = parser.consume("--data").map(Path::of).orElse(null);
-        }
-
         PrintWriter out() {
-            return spec == null ? utf8Writer(System.out) : spec.commandLine().getOut();
+            return Objects.requireNonNull(spec).commandLine().getOut();
         }
 
         PrintWriter err() {
-            return spec == null ? utf8Writer(System.err) : spec.commandLine().getErr();
+            return Objects.requireNonNull(spec).commandLine().getErr();
         }
 
         public void println(String line) {

@@ -174,7 +174,7 @@ public final class RootCommand {
         return CommandLine.ExitCode.USAGE;
     }
 
-    static int reportFailure(Exception e, PrintWriter err, String command, boolean verbose) {
+    private static int reportFailure(Exception e, PrintWriter err, String command, boolean verbose) {
         // A malformed value, such as a name or port, is a usage error, like an unknown option.
         boolean isUsageError = ErrorMessageFormatter.unwrap(e) instanceof IllegalArgumentException;
         String hint = isUsageError ? "; see '" + command + " --help'" : "";
@@ -189,7 +189,7 @@ public final class RootCommand {
     }
 
     /** Returns a UTF-8 writer. Without a locale, Java would print the blocks of a QR code as question marks. */
-    static PrintWriter utf8Writer(PrintStream stream) {
+    private static PrintWriter utf8Writer(PrintStream stream) {
         return new PrintWriter(stream, true, StandardCharsets.UTF_8);
     }
 
@@ -197,7 +197,10 @@ public final class RootCommand {
         // Stop picocli from scanning the class path for Groovy and from loading converters for unused types.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", "java.(sql|time).[^DI].*");
-        int status = commandLine(arguments).setOut(utf8Writer(System.out)).execute(arguments);
+        int status = commandLine(arguments)
+                .setOut(utf8Writer(System.out))
+                .setErr(utf8Writer(System.err))
+                .execute(arguments);
         // On exit the JVM waits 0.3 s for threads in native code, and Java 17's HTTP client cannot be closed, so
         // interrupt its selector threads. A node keeps its clients, because it may deregister during shutdown.
         if (!FabricMain.startsNode(arguments)) {

@@ -73,8 +73,9 @@ final class AgentCdsTrainingRun {
     /** @param args an unused directory for the node data */
     public static void main(String[] args) throws IOException, InterruptedException {
         Path directory = Path.of(args[0]);
-        CdsTrainingRun.runCli("peer", "join", "--token", "none", "--data", directory.toString());
+        // Both commands fail after parsing their options, before they change the host.
         var unusedStatus = FabricMain.run("peer", "join", "--token", "none", "--data", directory.toString());
+        CdsTrainingRun.runCli("peer", "run", "--data", directory.toString());
         String token = Objects.requireNonNull(System.getenv(TOKEN_VARIABLE), TOKEN_VARIABLE);
         LocalNodeStore store = join(directory.resolve("p1"), token);
         FakeBackend backend = new FakeBackend();

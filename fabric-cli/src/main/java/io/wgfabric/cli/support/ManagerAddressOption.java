@@ -17,13 +17,6 @@ public final class ManagerAddressOption {
                     + " Default: FABRIC_MANAGER, or the saved addresses.")
     private @Nullable List<String> managers;
 
-    @SuppressWarnings("StringSplitter") // like picocli, ignores a trailing comma
-    public void readOptions(FastArgParser parser) {
-        managers = parser.consume("--manager", "FABRIC_MANAGER")
-                .map(text -> List.of(text.split(",")))
-                .orElse(null);
-    }
-
     public List<HostPort> addresses() {
         return managers == null
                 ? List.of()

@@ -1,6 +1,5 @@
 package io.wgfabric.cli.userspace;
 
-import io.wgfabric.cli.support.FastArgParser;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +39,6 @@ public final class UserspaceOptions {
             description = "Forward an overlay port of this node to HOST:PORT or a loopback "
                     + "PORT, e.g. 80=8080. Append /udp for UDP. Repeatable.")
     private @Nullable List<String> exposed;
-
-    public void readOptions(FastArgParser parser) {
-        socks5 = parser.consume("--socks5").orElse(null);
-        httpProxy = parser.consume("--http-proxy").orElse(null);
-        forwards = toList(parser.consume("--forward").orElse(null));
-        exposed = toList(parser.consume("--expose").orElse(null));
-    }
 
     private static @Nullable List<String> toList(@Nullable String value) {
         return value == null ? null : List.of(value);
