@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal;
 
-import io.wgfabric.agent.internal.paths.ConnectionWarmUp;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.SignatureProviderSelector;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -29,7 +28,7 @@ public final class StartupClassPreloader extends Thread {
 
     @Override
     public void run() {
-        // The main thread sets up logging meanwhile, which opens every JAR. It then needs the libraries in this order.
+        // The main thread parses the command line meanwhile. It then needs the libraries in this order.
         Json.warmUp(IdentityStore.Identity.class);
         try {
             KeyFactory.getInstance("EC");
@@ -47,7 +46,6 @@ public final class StartupClassPreloader extends Thread {
             CertificateFactory.getInstance("X.509");
             var unusedContext = SignatureProviderSelector.joseContext();
             UdpEventLoop.warmUp();
-            var unusedPhase = ConnectionWarmUp.run();
         } catch (GeneralSecurityException e) {
             // Ignored: the code that needs the algorithm reports the error.
         }

@@ -14,7 +14,7 @@ public enum WireGuardMessageType {
     /** The size of a data message without content. */
     public static final int KEEPALIVE_BYTES = 32;
 
-    public static final int INITIATION_BYTES = 148;
+    private static final int INITIATION_BYTES = 148;
 
     /** Classifies the readable bytes by their first four, a little-endian integer. */
     public static WireGuardMessageType of(ByteBuf message) {

@@ -102,11 +102,6 @@ class PeerConnectionSimulationTest {
         assertEquals(List.of(false, false, false, false, true), delivered);
     }
 
-    @Test
-    void warmUpCompletesAConnection() {
-        assertEquals(PathPhase.DIRECT, ConnectionWarmUp.run());
-    }
-
     @ParameterizedTest
     @EnumSource
     @Tag("slow")
