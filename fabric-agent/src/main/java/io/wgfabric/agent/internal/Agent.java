@@ -155,10 +155,19 @@ public final class Agent implements AgentLauncher.RunningAgent {
             throw new IOException("cannot start the agent: WireGuard is disabled on this node (see --no-tunnel)");
         }
         var tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
-        FirewallConflictDetector.findLeftoverTables(
-                        new HostResources(interfaceName).wireGuardInterfaces(), new ProcessRunner(List.of()))
-                .ifPresent(conflict -> LOGGER.log(Level.WARNING, conflict.text()));
-        return start(store, preferredManagers, tunnel);
+        Agent agent = start(store, preferredManagers, tunnel);
+        warnAboutLeftoverTables(interfaceName);
+        return agent;
+    }
+
+    private static void warnAboutLeftoverTables(String interfaceName) {
+        try {
+            FirewallConflictDetector.findLeftoverTables(
+                            new HostResources(interfaceName).wireGuardInterfaces(), new ProcessRunner(List.of()))
+                    .ifPresent(conflict -> LOGGER.log(Level.WARNING, conflict.text()));
+        } catch (NetworkConfigException e) {
+            LOGGER.log(Level.DEBUG, "Cannot list the nftables tables: {0}", e.getMessage());
+        }
     }
 
     /**

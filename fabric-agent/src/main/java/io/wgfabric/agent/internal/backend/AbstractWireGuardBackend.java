@@ -216,7 +216,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             WireGuardChange change = changes.get(index);
             String name = names.get(change.slot());
             List<WireGuardChange.LinkChange> settings = consecutiveLinkSettings(changes, index);
-            if (settings.size() > 1 && iproute.applyBatch(name, settings)) {
+            if (settings.size() > 1 && applyTogether(name, settings)) {
                 index += settings.size();
             } else if (change instanceof WireGuardChange.LinkChange link) {
                 link.accept(applier);
@@ -233,11 +233,26 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         }
     }
 
+    /** Returns false if a setting has failed. Applying them one by one then identifies it. */
+    private boolean applyTogether(String name, List<WireGuardChange.LinkChange> settings) {
+        boolean bringsUp = settings.stream().anyMatch(WireGuardChange.BringUp.class::isInstance);
+        if (bringsUp) {
+            iproute.setLooseRpFilter(name);
+        }
+        boolean isApplied = iproute.applyBatch(name, settings);
+        if (isApplied && bringsUp) {
+            awaitUp(name);
+        }
+        return isApplied;
+    }
+
     private static List<WireGuardChange.LinkChange> consecutiveLinkSettings(List<WireGuardChange> changes, int start) {
         int slot = changes.get(start).slot();
         return changes.subList(start, changes.size()).stream()
                 .takeWhile(change -> change.slot() == slot
-                        && (change instanceof WireGuardChange.AddAddress || change instanceof WireGuardChange.SetMtu))
+                        && (change instanceof WireGuardChange.AddAddress
+                                || change instanceof WireGuardChange.SetMtu
+                                || change instanceof WireGuardChange.BringUp))
                 .map(WireGuardChange.LinkChange.class::cast)
                 .toList();
     }

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -39,12 +38,6 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     private static final Pattern VERSION = Pattern.compile("^wireguard-go( v[0-9][0-9.]{0,31})$");
     private static final Path SOCKET_DIRECTORY = Path.of("/var/run/wireguard");
     private static final int EADDRINUSE = 98;
-
-    /**
-     * The garbage that wireguard-go may accumulate, relative to its live heap. That heap consists of packet buffers that
-     * are mostly untouched, so the default of 100 would multiply its resident memory.
-     */
-    private static final int GO_GARBAGE_PERCENT = 10;
 
     /** How long a WireGuard process may take to start. Generous, as the kernel creates interfaces one at a time. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
@@ -222,16 +215,9 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
      * the agent do not reach WireGuard.
      */
     private List<String> startCommand(String name) {
-        List<String> command = new ArrayList<>();
-        if (ProcessRunner.locate("setsid") != null) {
-            command.add("setsid");
-        }
-        if (System.getenv("GOGC") == null) {
-            // The container images have a shell, but no env.
-            command.addAll(List.of("sh", "-c", "GOGC=" + GO_GARBAGE_PERCENT + " exec \"$@\"", "-"));
-        }
-        command.addAll(List.of(implementation, name));
-        return command;
+        return ProcessRunner.locate("setsid") == null
+                ? List.of(implementation, name)
+                : List.of("setsid", implementation, name);
     }
 
     private static void removeStaleSocket(String name) {

@@ -66,13 +66,10 @@ final class NftablesFlushProtection {
             stop();
         }
         if (!Objects.equals(rules, copies.get(table))) {
-            forget(table);
+            deleteCopy(table);
             if (nft != null && obsoleteBytes > MAX_OBSOLETE_BYTES) {
                 restart(nft);
             }
-            // Delete the old copy in its own transaction. If nft rejects the new rules, the old copy must not keep
-            // dropping traffic that they allow.
-            send("delete table inet " + table + COPY_SUFFIX);
             send(afterOriginal(rules.create(table + COPY_SUFFIX, FLAGS)));
             copies.put(table, rules);
         }
@@ -86,13 +83,20 @@ final class NftablesFlushProtection {
         NftablesRuleset rules = copies.get(table);
         boolean applied = System.nanoTime() - sentAtNanos > APPLY_TIME.toNanos();
         if (rules != null && applied && !hasRules.test(table + COPY_SUFFIX, rules)) {
-            forget(table);
+            deleteCopy(table);
         }
     }
 
-    private void forget(String table) {
+    /**
+     * Deletes a copy in its own transaction. If nft rejects the next rules, the old copy must not keep dropping traffic that
+     * they allow. Sends nothing if there is no copy, because a failed transaction holds up all others on the host.
+     */
+    private void deleteCopy(String table) {
         NftablesRuleset previous = copies.remove(table);
-        obsoleteBytes += previous == null ? 0 : previous.size();
+        if (previous != null) {
+            obsoleteBytes += previous.size();
+            send("delete table inet " + table + COPY_SUFFIX);
+        }
     }
 
     /** Repeats on the copy an update that has succeeded on its table, if possible. Follow it with {@link #protect}. */
@@ -131,9 +135,7 @@ final class NftablesFlushProtection {
     }
 
     void delete(String table) {
-        if (copies.remove(table) != null) {
-            send("delete table inet " + table + COPY_SUFFIX);
-        }
+        deleteCopy(table);
         if (copies.isEmpty()) {
             stop();
         }

@@ -32,14 +32,8 @@ public final class Iproute2Client {
     private static final Pattern ROUTE_MTU = Pattern.compile(" mtu (\\d{1,5})");
     private static final Pattern SOURCE = Pattern.compile(" src ([0-9a-f.:]+)");
 
-    /**
-     * A shell script that enables loose reverse path filtering. If that is not permitted, it prints the current modes.
-     */
-    private static final String LOOSE_RP_FILTER_SCRIPT =
-            "conf=/proc/sys/net/ipv4/conf; { echo 2 > \"$conf/$0/rp_filter\"; } 2>/dev/null"
-                    + " || cat \"$conf/$0/rp_filter\" \"$conf/all/rp_filter\"";
-
     private static final int STRICT_RP_FILTER = 1;
+    private static final int LOOSE_RP_FILTER = 2;
     private static final Logger LOGGER = System.getLogger(Iproute2Client.class.getName());
 
     private static final int MAIN_METRIC = 1000;
@@ -161,14 +155,19 @@ public final class Iproute2Client {
         }
     }
 
-    /** Sets an interface's addresses and MTU with one {@code ip} call. Returns whether every change succeeded. */
+    /**
+     * Sets an interface's addresses and MTU, and brings it up, with one {@code ip} call. Returns whether every change
+     * succeeded.
+     */
     public boolean applyBatch(String name, List<WireGuardChange.LinkChange> settings) {
         StringBuilder batch = new StringBuilder(256);
         for (WireGuardChange.LinkChange setting : settings) {
             if (setting instanceof WireGuardChange.AddAddress add) {
                 batch.append(addAddressCommand(name, add.address()));
+            } else if (setting instanceof WireGuardChange.SetMtu set) {
+                batch.append(setMtuCommand(name, set.mtu()));
             } else {
-                batch.append(setMtuCommand(name, ((WireGuardChange.SetMtu) setting).mtu()));
+                batch.append(bringUpCommand(name));
             }
         }
         return runBatch(batch.toString()).isSuccess();
@@ -180,6 +179,10 @@ public final class Iproute2Client {
 
     private static String setMtuCommand(String name, int mtu) {
         return "link set dev " + name + " mtu " + mtu + "\n";
+    }
+
+    private static String bringUpCommand(String name) {
+        return "link set dev " + name + " up\n";
     }
 
     private ProcessRunner.Result runBatch(String lines) {
@@ -219,7 +222,7 @@ public final class Iproute2Client {
     }
 
     public ProcessRunner.Result bringUp(String name) {
-        return runner.run("ip", "link", "set", "dev", name, "up");
+        return runBatch(bringUpCommand(name));
     }
 
     /**
@@ -227,27 +230,28 @@ public final class Iproute2Client {
      * packets arrive on one that the route to their source does not use.
      */
     public void setLooseRpFilter(String name) {
-        ProcessRunner.Result result = runner.run("sh", "-c", LOOSE_RP_FILTER_SCRIPT, name);
-        List<String> modes = result.text().lines().map(String::strip).toList();
-        if (modes.contains("1") && !modes.contains("2")) {
-            throw new NetworkConfigException("the reverse path filter of " + name
-                    + " is strict and /proc/sys is not writable: set net.ipv4.conf.all.rp_filter=2 on this host");
+        try {
+            Files.writeString(rpFilterFile(name), Integer.toString(LOOSE_RP_FILTER));
+        } catch (IOException e) {
+            if (hasStrictRpFilter(name)) {
+                throw new NetworkConfigException(
+                        "the reverse path filter of " + name + " is strict and /proc/sys is not writable:"
+                                + " set net.ipv4.conf.all.rp_filter=2 on this host",
+                        e);
+            }
         }
     }
 
     /**
      * Like {@link #setLooseRpFilter}, if another program has made the filter strict. udev applies the host's sysctl
-     * settings to each new interface, and {@code sysctl --system} to all. Starts no process otherwise. Only logs a
-     * failure, which loses packets during a key rotation but must not stop the maintenance of routes.
+     * settings to each new interface, and {@code sysctl --system} to all. Only logs a failure, which loses packets
+     * during a key rotation but must not stop the maintenance of routes.
      */
     public void restoreLooseRpFilter(String name) {
         try {
-            // The higher of the two values applies.
-            if (Math.max(rpFilter(name), rpFilter("all")) == STRICT_RP_FILTER) {
+            if (hasStrictRpFilter(name)) {
                 setLooseRpFilter(name);
             }
-        } catch (IOException e) {
-            // The interface does not exist.
         } catch (NetworkConfigException e) {
             if (strictInterfaces.add(name)) {
                 LOGGER.log(Level.WARNING, "Key rotations can lose packets, because {0}", e.getMessage());
@@ -255,9 +259,22 @@ public final class Iproute2Client {
         }
     }
 
+    private static boolean hasStrictRpFilter(String name) {
+        try {
+            // The higher of the two values applies.
+            return Math.max(rpFilter(name), rpFilter("all")) == STRICT_RP_FILTER;
+        } catch (IOException e) {
+            // The interface does not exist.
+            return false;
+        }
+    }
+
     private static int rpFilter(String name) throws IOException {
-        return Integer.parseInt(Files.readAllLines(Path.of("/proc/sys/net/ipv4/conf", name, "rp_filter"))
-                .get(0));
+        return Integer.parseInt(Files.readAllLines(rpFilterFile(name)).get(0));
+    }
+
+    private static Path rpFilterFile(String name) {
+        return Path.of("/proc/sys/net/ipv4/conf", name, "rp_filter");
     }
 
     /** Applies route changes in order. {@code names} holds the names of the main and spare interfaces. */

@@ -22,10 +22,13 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -245,7 +248,7 @@ public final class PolicyRoutingRules {
         List<LocalSubnets.AttachedAddress> attached = attachedAddresses(check);
         for (boolean v4 : families()) {
             RouteLookups lookups = new RouteLookups(check, v4, resources, attached);
-            Observation observed = observe(lookups, config.useExitNode(), v4);
+            Observation observed = applyAndObserve(List.of(), lookups, config.useExitNode(), v4);
             // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
             Set<Rule> bypassRules = new HashSet<>();
             addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
@@ -253,13 +256,13 @@ public final class PolicyRoutingRules {
             List<String> changes = diff(config, v4, observed.state(), ownChanges, interfaces);
             if (!changes.isEmpty()) {
                 changes.stream().map(PolicyRoutingRules::changeKey).forEach(ownChanges::add);
-                ProcessRunner.Result result = run(v4, changes);
-                observed = observe(lookups, config.useExitNode(), v4);
+                observed = applyAndObserve(changes, lookups, config.useExitNode(), v4);
                 // Another process of this node may have made the same changes concurrently.
                 if (!diff(config, v4, observed.state(), ownChanges, interfaces).isEmpty()) {
-                    Iproute2Client.checkSuccess(result, "cannot update the policy routing rules");
-                    throw new NetworkConfigException("the kernel did not install the policy routing rules"
-                            + " as requested: Linux 4.17 or newer is required");
+                    throw new NetworkConfigException(observed.changeError()
+                            .map(error -> "cannot update the policy routing rules: " + error)
+                            .orElse("the kernel did not install the policy routing rules as requested:"
+                                    + " Linux 4.17 or newer is required"));
                 }
             }
             faults.addAll(observed.faults());
@@ -278,7 +281,8 @@ public final class PolicyRoutingRules {
         for (boolean v4 : families()) {
             RouteLookups lookups = new RouteLookups(check, v4, resources, attached);
             if (!lookups.commands().isEmpty()) {
-                faults.addAll(observe(lookups, /* useExitNode= */ false, v4).faults());
+                faults.addAll(applyAndObserve(List.of(), lookups, /* useExitNode= */ false, v4)
+                        .faults());
             }
         }
         return faults;
@@ -292,29 +296,36 @@ public final class PolicyRoutingRules {
         return Files.exists(PROC_IF_INET6) ? List.of(true, false) : List.of(true);
     }
 
-    private record Observation(RoutingState state, List<RoutingCheck.Fault> faults) {}
+    /** @param changeError the error of the first change that has failed */
+    private record Observation(RoutingState state, List<RoutingCheck.Fault> faults, Optional<String> changeError) {}
 
-    private Observation observe(RouteLookups lookups, boolean useExitNode, boolean v4) {
-        List<String> queries = new ArrayList<>(lookups.commands());
-        queries.addAll(List.of(
+    /** Makes the changes, even if some fail, and reads the resulting state with the same {@code ip} process. */
+    private Observation applyAndObserve(List<String> changes, RouteLookups lookups, boolean useExitNode, boolean v4) {
+        List<String> commands = new ArrayList<>(changes);
+        commands.addAll(lookups.commands());
+        commands.addAll(List.of(
                 "rule show", "route show table " + OVERLAY_ROUTING_TABLE, "route show table " + EXIT_ROUTING_TABLE));
         if (useExitNode && v4) {
-            queries.add("route show default");
+            commands.add("route show default");
         }
-        ProcessRunner.Result result = run(v4, queries);
-        if (!result.text().contains("lookup")) {
-            Iproute2Client.checkSuccess(result, "cannot list the policy routing rules");
-        }
+        byte[] input = (String.join("\n", commands) + "\n").getBytes(StandardCharsets.US_ASCII);
+        ProcessRunner.Result result = runner.run(List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"), input);
         String text = result.text();
+        if (!text.contains("lookup")) {
+            Iproute2Client.checkSuccess(
+                    result, "cannot " + (changes.isEmpty() ? "list" : "update") + " the policy routing rules");
+        }
+        IntPredicate hasFailed = index -> result.stderr().contains("Command failed -:" + (index + 1) + "\n");
         Matcher firstRule = FIRST_RULE.matcher(text);
         int start = firstRule.find() ? firstRule.start() : 0;
         RoutingState state = RoutingState.parse(text.substring(start), v4);
-        return new Observation(state, lookups.evaluate(text.substring(0, start), result.stderr(), state));
-    }
-
-    private ProcessRunner.Result run(boolean v4, List<String> lines) {
-        byte[] input = (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII);
-        return runner.run(List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"), input);
+        return new Observation(
+                state,
+                lookups.evaluate(text.substring(0, start), index -> hasFailed.test(changes.size() + index), state),
+                result.stderr()
+                        .lines()
+                        .findFirst()
+                        .filter(line -> IntStream.range(0, changes.size()).anyMatch(hasFailed)));
     }
 
     /** Returns a key that identifies the rule or route in an {@code ip} command. It omits the add or delete verb. */

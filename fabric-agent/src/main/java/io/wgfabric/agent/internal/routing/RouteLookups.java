@@ -19,10 +19,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +38,6 @@ final class RouteLookups {
 
     /** A priority after the agent's overlay rules, and before the kernel's rule for VRFs. */
     private static final int SUGGESTED_PRIORITY = 500;
-
-    private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
 
     /** The selectors that can make a rule treat real packets differently from a lookup. */
     private static final Pattern PACKET_SELECTOR = Pattern.compile("\\b(fwmark|uidrange|ipproto|[sd]port|tos|dscp)\\b");
@@ -153,7 +150,6 @@ final class RouteLookups {
         return packets;
     }
 
-    /** Returns the commands, which must be the first of their batch. */
     List<String> commands() {
         return packets().stream().map(Packet::command).toList();
     }
@@ -162,24 +158,19 @@ final class RouteLookups {
      * Returns the faults: at most one for this host, and one for each subnet.
      *
      * @param output the standard output of the {@link #commands}
-     * @param errors the standard error of their batch
+     * @param hasFailed tells whether the command with this index has failed
      */
-    List<Fault> evaluate(String output, String errors, RoutingState state) {
-        Set<Integer> failedLines = FAILED_COMMAND
-                .matcher(errors)
-                .results()
-                .map(match -> Integer.parseInt(match.group(1)))
-                .collect(Collectors.toSet());
+    List<Fault> evaluate(String output, IntPredicate hasFailed, RoutingState state) {
         Iterator<String> responses =
                 output.lines().filter(line -> line.matches("\\S.*")).iterator();
         Map<Packet, Route> routes = new HashMap<>();
-        int line = 0;
+        int index = 0;
         for (Packet packet : packets()) {
-            boolean hasFailed = failedLines.contains(++line);
-            if (!hasFailed && !responses.hasNext()) {
+            boolean isDropped = hasFailed.test(index++);
+            if (!isDropped && !responses.hasNext()) {
                 return List.of();
             }
-            routes.put(packet, new Route(hasFailed ? "" : responses.next()));
+            routes.put(packet, new Route(isDropped ? "" : responses.next()));
         }
         Diagnosis diagnosis = new Diagnosis(routes, state.precedingRules());
         return Stream.concat(

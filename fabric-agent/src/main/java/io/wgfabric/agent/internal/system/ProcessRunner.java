@@ -33,6 +33,12 @@ public final class ProcessRunner {
     /** The soft memory limit ({@code GOMEMLIMIT}) for subprocesses written in Go, such as wireguard-go. */
     private static final String GO_MEMORY_LIMIT = "96MiB";
 
+    /**
+     * The garbage that they may accumulate ({@code GOGC}), relative to their live heap. That of wireguard-go consists of
+     * packet buffers that are mostly untouched, so the default of 100 would multiply its resident memory.
+     */
+    private static final String GO_GARBAGE_PERCENT = "10";
+
     private static final int MAX_ERROR_BYTES = 64 << 10;
     private static final byte[] NO_INPUT = new byte[0];
 
@@ -232,6 +238,7 @@ public final class ProcessRunner {
         environment.remove("WG_PROCESS_FOREGROUND");
         // Without a memory limit, the heap of wireguard-go grows to twice what a bulk transfer needs.
         environment.putIfAbsent("GOMEMLIMIT", GO_MEMORY_LIMIT);
+        environment.putIfAbsent("GOGC", GO_GARBAGE_PERCENT);
         // Do not leak a join token, passphrase or proxy password to subprocesses, some of which run for years.
         environment.keySet().removeIf(name -> name.startsWith("FABRIC_") || name.equalsIgnoreCase("HTTPS_PROXY"));
         try {

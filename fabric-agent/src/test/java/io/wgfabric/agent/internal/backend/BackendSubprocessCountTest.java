@@ -75,13 +75,13 @@ class BackendSubprocessCountTest {
     }
 
     @Test
-    void initialSetupStartsAtMostThirteenSubprocesses() throws IOException {
+    void initialSetupStartsAtMostNineSubprocesses() throws IOException {
         Node node = addLoggedNode();
         testbed.add("b");
 
         List<String> started = startedBy(node, node::reconcile);
 
-        assertTrue(started.size() <= 13, started.toString());
+        assertTrue(started.size() <= 9, started.toString());
     }
 
     @Test

@@ -97,6 +97,8 @@ public final class WireGuardTestbed implements AutoCloseable {
         Node node = new Node(id, number, tag + "-" + id);
         String port = "v" + number;
         check(host.run("ip", "netns", "add", node.namespace));
+        // A namespace inherits the host's reverse path filter, and a backend can change only that of its own process.
+        run(node.namespace, "sh", "-c", "for each in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$each; done");
         run(bridge, "ip", "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", node.namespace);
         run(bridge, "ip", "link", "set", port, "master", "br0", "up");
         run(node.namespace, "ip", "link", "set", "lo", "up");

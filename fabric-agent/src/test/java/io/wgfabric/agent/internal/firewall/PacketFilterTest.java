@@ -16,6 +16,7 @@ import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -382,6 +384,24 @@ class PacketFilterTest {
         assertFalse(first.isAlive());
         await().until(() -> Stream.of("kept", "updated").allMatch(node.run("nft", "list", "ruleset")::contains));
         protection.stop();
+    }
+
+    /** A failed transaction, such as the deletion of a missing table, would delay the next table of a starting agent. */
+    @Test
+    void deletesOnlyACopyThatWasCreated(@TempDir Path directory) throws IOException {
+        Path input = Files.createFile(directory.resolve("input"));
+        var protection = new NftablesFlushProtection(new ProcessRunner(List.of("sh", "-c", "exec cat >" + input)));
+
+        protection.protect("t", chain("first", ""));
+        protection.protect("t", chain("second", ""));
+
+        await().until(() -> Files.readString(input).contains("second"));
+        protection.stop();
+        List<String> verbs = Files.readAllLines(input).stream()
+                .filter(line -> line.contains("t_held"))
+                .map(line -> line.split(" ", 2)[0])
+                .toList();
+        assertEquals(List.of("table", "delete", "table"), verbs);
     }
 
     /** Filter rules stay active after the agent stops. Another process can remove them. */

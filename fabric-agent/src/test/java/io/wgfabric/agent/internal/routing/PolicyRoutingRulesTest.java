@@ -5,6 +5,7 @@ import static io.wgfabric.agent.internal.TestFixtures.prefixes;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
@@ -18,6 +19,8 @@ import io.wgfabric.agent.internal.wireguard.RoutingCheck;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -230,6 +233,24 @@ class PolicyRoutingRulesTest {
             rules.apply(RouteConfig.empty(config.wireGuardPorts()), RoutingCheck.NONE);
             assertEquals(before, listRules(node));
             assertEquals("", node.run("sh", "-c", "ip route show table 5181; ip -6 route show table 5181"));
+        }
+    }
+
+    @Test
+    @Tag("routes")
+    void reportsTheChangeThatFailedAndNotTheQueriesAfterIt() {
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            Node node = testbed.add("x");
+            List<String> unprivileged = new ArrayList<>(node.prefix());
+            unprivileged.addAll(List.of("setpriv", "--reuid=65534", "--clear-groups", "--inh-caps=-all"));
+            var rules = new PolicyRoutingRules(new ProcessRunner(unprivileged), new HostResources("wgf0"));
+
+            var failure = assertThrows(
+                    NetworkConfigException.class, () -> rules.apply(dualStackConfig(node, false), RoutingCheck.NONE));
+
+            assertEquals(
+                    "cannot update the policy routing rules: RTNETLINK answers: Operation not permitted",
+                    failure.getMessage());
         }
     }
 
