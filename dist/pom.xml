@@ -11,10 +11,12 @@
 
   <artifactId>dist</artifactId>
   <packaging>pom</packaging>
-  <description>The Linux tarball and the Debian package. Built only with -Pdist.</description>
+  <description>The Linux tarball and the Debian packages. Built only with -Pdist.</description>
 
   <properties>
     <cyclonedx.skip>false</cyclonedx.skip>
+    <archive.name>fabric-${project.version}</archive.name>
+    <debian.architecture>${os.arch}</debian.architecture>
   </properties>
 
   <dependencies>
@@ -114,7 +116,7 @@
               <descriptors>
                 <descriptor>src/archive.xml</descriptor>
               </descriptors>
-              <finalName>fabric-${project.version}</finalName>
+              <finalName>${archive.name}</finalName>
               <appendAssemblyId>false</appendAssemblyId>
               <attach>false</attach>
               <tarLongFileMode>posix</tarLongFileMode>
@@ -141,7 +143,7 @@
               <skipPOMs>false</skipPOMs>
               <dataSet>
                 <data>
-                  <src>${project.build.directory}/fabric-${project.version}.tar.gz</src>
+                  <src>${project.build.directory}/${archive.name}.tar.gz</src>
                   <type>archive</type>
                   <includes>fabric-${project.version}/fabric,fabric-${project.version}/start,fabric-${project.version}/prepare,fabric-${project.version}/helper,fabric-${project.version}/lib/**,fabric-${project.version}/sbom.json</includes>
                   <mapper>
@@ -193,4 +195,136 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <debian.architecture>arm64</debian.architecture>
+      </properties>
+    </profile>
+    <!-- Adds the native executable to the tarball, and builds the package wgfabric-agent. -->
+    <profile>
+      <id>native</id>
+      <properties>
+        <archive.name>fabric-${project.version}-linux-${debian.architecture}</archive.name>
+      </properties>
+      <dependencies>
+        <!-- Only orders the build. The executable is not a Maven artifact. -->
+        <dependency>
+          <groupId>io.wgfabric</groupId>
+          <artifactId>fabric-native</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>provided</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>executable</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>cp</executable>
+                  <arguments>
+                    <argument>${project.basedir}/../fabric-cli/native/target/fabric-native</argument>
+                    <argument>${project.build.directory}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.vafer</groupId>
+            <artifactId>jdeb</artifactId>
+            <executions>
+              <execution>
+                <id>debian-agent</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>jdeb</goal>
+                </goals>
+                <configuration>
+                  <controlDir>${project.basedir}/src/debian-agent</controlDir>
+                  <deb>${project.build.directory}/wgfabric-agent_${project.version}_${debian.architecture}.deb</deb>
+                  <attach>false</attach>
+                  <changesEnabled>false</changesEnabled>
+                  <skipPOMs>false</skipPOMs>
+                  <dataSet>
+                    <data>
+                      <src>${project.build.directory}/fabric-native</src>
+                      <type>file</type>
+                      <dst>/usr/bin/fabric</dst>
+                      <mapper>
+                        <type>perm</type>
+                        <filemode>755</filemode>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/${archive.name}.tar.gz</src>
+                      <type>archive</type>
+                      <includes>fabric-${project.version}/start,fabric-${project.version}/prepare,fabric-${project.version}/helper,fabric-${project.version}/sbom.json</includes>
+                      <mapper>
+                        <type>perm</type>
+                        <strip>1</strip>
+                        <prefix>/usr/share/wgfabric</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.basedir}/../deploy/systemd</src>
+                      <type>directory</type>
+                      <includes>fabric-agent.service,fabric-helper*</includes>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/lib/systemd/system</prefix>
+                        <filemode>644</filemode>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/completion/fabric</src>
+                      <type>file</type>
+                      <dst>/usr/share/bash-completion/completions/fabric</dst>
+                    </data>
+                    <data>
+                      <src>${project.basedir}/src/zsh/_fabric</src>
+                      <type>file</type>
+                      <dst>/usr/share/zsh/vendor-completions/_fabric</dst>
+                    </data>
+                    <data>
+                      <src>${project.basedir}/src/man/fabric.1</src>
+                      <type>file</type>
+                      <dst>/usr/share/man/man1/fabric.1</dst>
+                    </data>
+                    <data>
+                      <src>${project.basedir}/src/debian/copyright</src>
+                      <type>file</type>
+                      <dst>/usr/share/doc/wgfabric-agent/copyright</dst>
+                    </data>
+                  </dataSet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

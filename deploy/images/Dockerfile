@@ -1,6 +1,7 @@
 # Manager and agent images. Run ./build, which assembles the build context and builds both.
 # The images contain only a jlink runtime, the jars, a class data sharing (CDS) archive, and a few programs with their
-# libraries. They have no package manager, and no interpreter other than a shell.
+# libraries. They have no package manager, and no interpreter other than a shell. If the context has the native
+# executable, it replaces the runtime, the jars and the archive in the agent image.
 
 FROM debian:bookworm-slim AS jdk
 # Skip dpkg's fsync calls: an interrupted layer is rebuilt anyway.
@@ -16,7 +17,7 @@ COPY newest-wireguard-go /build/
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
   && apt-get install -q -y --no-install-recommends \
-    conntrack fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
+    ca-certificates conntrack fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
   && /build/newest-wireguard-go \
   && rm -rf /var/lib/apt/lists/*
 COPY collect /build/
@@ -40,7 +41,7 @@ FROM jdk AS agent-java
 COPY runtime unsign /build/
 COPY agent /opt/fabric
 COPY --from=classes /build/agent.list /build/classes.list
-RUN /build/runtime /opt/fabric
+RUN [ -e /opt/fabric/fabric-native ] || /build/runtime /opt/fabric
 
 FROM system AS manager-root
 COPY --from=manager-java /opt/fabric /opt/fabric

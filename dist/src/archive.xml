@@ -5,6 +5,7 @@
   <formats>
     <format>tar.gz</format>
   </formats>
+  <baseDirectory>fabric-${project.version}</baseDirectory>
   <files>
     <file>
       <source>src/bin/fabric</source>
@@ -29,6 +30,15 @@
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
+    </fileSet>
+    <!-- The native executable, which only the profile "native" puts here. -->
+    <fileSet>
+      <directory>target</directory>
+      <outputDirectory>/</outputDirectory>
+      <includes>
+        <include>fabric-native</include>
+      </includes>
+      <fileMode>0755</fileMode>
     </fileSet>
     <!-- The SBOM, which offline builds do not generate. -->
     <fileSet>

@@ -2,7 +2,8 @@
 # URL empty if APT can already find the package.
 wgfabric_repository: ""
 wgfabric_key: wgfabric.asc
-# Add wireguard-go if the kernel lacks WireGuard. To pin a version, use "wgfabric=0.2.0".
+# Add wireguard-go if the kernel lacks WireGuard. To pin a version, use "wgfabric=0.2.0". Peers can use
+# wgfabric-agent instead, which needs no Java.
 wgfabric_packages: [wgfabric]
 wgfabric_managers: "{{ groups['fabric_managers'] }}"
 wgfabric_name: "{{ inventory_hostname_short }}"
