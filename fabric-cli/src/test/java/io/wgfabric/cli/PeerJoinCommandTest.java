@@ -89,13 +89,9 @@ final class PeerJoinCommandTest extends ClusterTestBase {
     }
 
     private Process startAgent(ManagerServer manager, String variable, String credential) throws IOException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var builder = new ProcessBuilder(
-                java, "-XX:TieredStopAtLevel=1", FabricMain.class.getName(), "peer", "join", "--name", "web");
+        var builder = FabricCommandLine.of("peer", "join", "--name", "web");
         builder.environment()
                 .putAll(Map.of(
-                        "CLASSPATH",
-                        System.getProperty("java.class.path"),
                         "FABRIC_USERSPACE",
                         "yes",
                         "FABRIC_DATA",

@@ -4,32 +4,21 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.cli.FabricMain;
+import io.wgfabric.cli.FabricCommandLine;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A {@code fabric} command in a process of its own, whose output goes to a file. */
 record CliProcess(Process process, Path log) implements Closeable {
     static CliProcess start(Path directory, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Xmx128m",
-                "-cp",
-                System.getProperty("java.class.path"),
-                FabricMain.class.getName()));
-        command.addAll(List.of(arguments));
         Path log = Files.createTempFile(directory, "fabric", ".log");
         Files.writeString(log, "$ fabric " + String.join(" ", arguments) + "\n");
         return new CliProcess(
-                new ProcessBuilder(command)
+                FabricCommandLine.of(arguments)
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                         .start(),

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.access.ClusterServices;
-import io.wgfabric.protocol.internal.crypto.KeyPairs;
-import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
@@ -18,11 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.ToLongFunction;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +28,6 @@ import org.junit.jupiter.api.Test;
 final class LargeNetmapTest extends NamespaceTestBase {
     private static final int SMALL_CLUSTER = 30;
     private static final int FIRST_PACKETS = 5;
-    private static final int CONCURRENT_JOINS = 16;
 
     /** How long an agent takes to return the memory that it needed to start. */
     private static final Duration WARMUP = Duration.ofSeconds(35);
@@ -43,8 +36,7 @@ final class LargeNetmapTest extends NamespaceTestBase {
 
     private record Cost(NodeDriver monitor, double residentMib) {}
 
-    private final String unlimitedToken = cluster.createToken(NodeRole.PEER, 0).text();
-    private int registered;
+    private final OfflineNodes offlineNodes = new OfflineNodes(cluster);
 
     LargeNetmapTest() {
         super(1, "visible nodes", "memory of all processes, MiB", "idle CPU, %", "first packet, ms");
@@ -52,7 +44,6 @@ final class LargeNetmapTest extends NamespaceTestBase {
 
     @Test
     void costOfAnAgentFollowsItsActivePeers() {
-        NativeCryptoInstaller.install();
         setPolicy("{from: ['tag:monitor'], to: ['*']}");
         List<NodeDriver> targets = cluster.addPeers(FIRST_PACKETS, cluster.peerToken(), List.of());
         Cost small = measure(SMALL_CLUSTER, targets);
@@ -63,7 +54,7 @@ final class LargeNetmapTest extends NamespaceTestBase {
     }
 
     private Cost measure(int size, List<NodeDriver> targets) {
-        register(size - registered - cluster.nodes().size());
+        offlineNodes.growClusterTo(size);
         NodeDriver monitor = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1, "--tag", "monitor"), List.of());
         System.out.println("Measuring an idle agent among " + size + " nodes");
         // The DNS server builds its zone for the first query.
@@ -100,37 +91,10 @@ final class LargeNetmapTest extends NamespaceTestBase {
 
     private static long total(NodeDriver node, ToLongFunction<ProcessResourceUsage> figure) {
         return node.processUsage().stream()
-                .filter(process -> Set.of("java", "wireguard-go", "ip", "nft").contains(process.name()))
+                .filter(process -> process.isRuntime()
+                        || Set.of("wireguard-go", "ip", "nft").contains(process.name()))
                 .mapToLong(figure)
                 .sum();
-    }
-
-    private void register(int count) {
-        ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_JOINS);
-        try {
-            IntStream.range(registered, registered + count)
-                    .mapToObj(index -> CompletableFuture.runAsync(() -> join(index), threads))
-                    .toList()
-                    .forEach(CompletableFuture::join);
-        } finally {
-            threads.shutdownNow();
-        }
-        registered += count;
-    }
-
-    private void join(int index) {
-        cluster.restClient()
-                .sendWithRetry(
-                        "POST",
-                        "/v1/join",
-                        SimulatedNodeCredentials.request(
-                                "member-" + index,
-                                unlimitedToken,
-                                SimulatedNodeCredentials.endpoints(index, 51_820),
-                                KeyPairs.generateP256()));
-        if (index % 1_000 == 999) {
-            System.out.println("Registered " + (index + 1) + " nodes");
-        }
     }
 
     private void wakeAtOnce(NodeDriver monitor, int count) {

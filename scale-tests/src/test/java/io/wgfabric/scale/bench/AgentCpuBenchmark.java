@@ -11,6 +11,7 @@ import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.NodeRuntime;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -129,6 +130,8 @@ public final class AgentCpuBenchmark {
                 ExternalCommandRunner.start(Map.of(), run.workDirectory().resolve("peer.log"), command);
         try {
             Await.until("the agent to create its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
+            String program = Files.readString(Path.of("/proc/" + agent.pid() + "/comm"));
+            run.recordRuntime("agent", NodeRuntime.ofProgram(program.strip()).orElseThrow());
             List<CpuSample> samples = new ArrayList<>();
             MarkdownTable table = new MarkdownTable(
                     "members",

@@ -55,13 +55,19 @@ public final class ApplicationPeerBenchmark {
 
     /** The options are {@code -Dbench.rounds}, and in seconds {@code .seconds}, {@code .warmup} and {@code .idle}. */
     public static void main(String[] arguments) throws IOException {
-        List<BenchmarkedBuild> builds = BenchmarkedBuild.all();
-        BenchmarkedBuild current = builds.get(0);
-        BenchmarkedBuild baseline = builds.get(builds.size() - 1);
-        try (BenchmarkRun run = BenchmarkRun.begin("application");
-                ClusterDriver first = current.cluster(1, 1).withRoutedNetwork().start();
+        try (BenchmarkRun run = BenchmarkRun.begin("application")) {
+            List<BenchmarkedBuild> builds = BenchmarkedBuild.all(run);
+            compareBuilds(run, builds.get(0), builds.get(builds.size() - 1));
+        }
+    }
+
+    private static void compareBuilds(BenchmarkRun run, BenchmarkedBuild current, BenchmarkedBuild baseline)
+            throws IOException {
+        try (ClusterDriver first = current.cluster(1, 1).withRoutedNetwork().start();
                 ClusterDriver second =
                         baseline.cluster(1, 1).withRoutedNetwork().start()) {
+            current.observeRuntime(first.node("p1"));
+            baseline.observeRuntime(second.node("p1"));
             var benchmark = new ApplicationPeerBenchmark(run);
             benchmark.compareRequests(List.of(startTomcat(first, current, true), startTomcat(second, baseline, false)));
             benchmark.compareTransfers(List.of(startTransfers(first, current), startTransfers(second, baseline)));

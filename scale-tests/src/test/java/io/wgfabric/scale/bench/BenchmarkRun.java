@@ -3,14 +3,18 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.report.HtmlTablePage;
 import io.wgfabric.scale.report.MarkdownTable;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.NodeRuntime;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -25,6 +29,7 @@ final class BenchmarkRun implements AutoCloseable {
     private final Path workDirectory;
     private final List<Double> loadAverages = new ArrayList<>();
     private final List<List<List<String>>> tables = new ArrayList<>();
+    private final Set<String> runtimes = new LinkedHashSet<>();
 
     private BenchmarkRun(String name, Path resultDirectory, Path workDirectory) {
         this.name = name;
@@ -71,12 +76,22 @@ final class BenchmarkRun implements AutoCloseable {
         return load;
     }
 
+    /** Records the runtime of a running peer for the report. The label says which peers it stands for. */
+    void observeRuntime(String label, NodeDriver peer) {
+        recordRuntime(label, peer.runtime());
+    }
+
+    void recordRuntime(String label, NodeRuntime runtime) {
+        runtimes.add("; " + label + ": " + runtime);
+    }
+
     String describeMachine() {
         String template = "%d cores, Java %s, load average %.1f to %.1f (median %.1f)";
         int cores = Runtime.getRuntime().availableProcessors();
         double min = loadAverages.stream().min(Double::compare).orElse(0.0);
         double max = loadAverages.stream().max(Double::compare).orElse(0.0);
-        return format(template, cores, System.getProperty("java.version"), min, max, median(loadAverages));
+        return format(template, cores, System.getProperty("java.version"), min, max, median(loadAverages))
+                + String.join("", runtimes);
     }
 
     /** Returns the median, or NaN if the collection is empty. */

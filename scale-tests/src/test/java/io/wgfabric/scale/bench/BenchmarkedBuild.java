@@ -2,6 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.FabricCluster;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A build that a benchmark measures, identified by its launcher and the tag of its container images. */
-record BenchmarkedBuild(String name, String launcher, String imageTag) {
+record BenchmarkedBuild(String name, String launcher, String imageTag, BenchmarkRun run) {
     static final String CURRENT = "current build";
     static final String BASELINE = "baseline build";
 
@@ -23,13 +24,13 @@ record BenchmarkedBuild(String name, String launcher, String imageTag) {
      * it builds what it needs. {@code -Dbench.tag} and {@code -Dbench.otherTag} are the image tags, by default {@code
      * latest} and {@code baseline}.
      */
-    static List<BenchmarkedBuild> all() {
+    static List<BenchmarkedBuild> all(BenchmarkRun run) {
         List<BenchmarkedBuild> builds = new ArrayList<>();
-        builds.add(
-                new BenchmarkedBuild(CURRENT, AgentCpuBenchmark.launcher(), System.getProperty("bench.tag", "latest")));
+        builds.add(new BenchmarkedBuild(
+                CURRENT, AgentCpuBenchmark.launcher(), System.getProperty("bench.tag", "latest"), run));
         String other = System.getProperty("bench.other");
         if (other != null) {
-            builds.add(new BenchmarkedBuild(BASELINE, other, System.getProperty("bench.otherTag", "baseline")));
+            builds.add(new BenchmarkedBuild(BASELINE, other, System.getProperty("bench.otherTag", "baseline"), run));
         }
         for (BenchmarkedBuild build : builds) {
             ExternalCommandRunner.Result result =
@@ -39,6 +40,11 @@ record BenchmarkedBuild(String name, String launcher, String imageTag) {
             }
         }
         return builds;
+    }
+
+    /** Adds the runtime of one of this build's running peers to the report. */
+    void observeRuntime(NodeDriver peer) {
+        run.observeRuntime("peers of the " + name, peer);
     }
 
     /** Returns the directory of the jars, in a distribution or a checkout. */

@@ -46,7 +46,7 @@ public final class BuildComparisonBenchmark {
     private static final String TIMING_SCRIPT = "TIMEFORMAT='%U %S'; { time for _ in $(seq " + COMMAND_REPETITIONS
             + "); do \"$@\" >/dev/null 2>&1 || exit; done; } 2>&1";
 
-    private final List<BenchmarkedBuild> builds = BenchmarkedBuild.all();
+    private final List<BenchmarkedBuild> builds;
 
     /** The samples by metric and build, one per round. */
     private final Map<String, Map<String, List<Double>>> samples = new LinkedHashMap<>();
@@ -63,7 +63,9 @@ public final class BuildComparisonBenchmark {
         }
     }
 
-    private BuildComparisonBenchmark() {}
+    private BuildComparisonBenchmark(List<BenchmarkedBuild> builds) {
+        this.builds = builds;
+    }
 
     /**
      * Runs the benchmark. {@code -Dbench.samples} is the number of manager startups, {@code -Dbench.transfers} the
@@ -72,7 +74,7 @@ public final class BuildComparisonBenchmark {
      */
     public static void main(String[] arguments) throws IOException {
         try (BenchmarkRun run = BenchmarkRun.begin("builds")) {
-            new BuildComparisonBenchmark().measure(run, BenchmarkRun.intOption("rounds", 5));
+            new BuildComparisonBenchmark(BenchmarkedBuild.all(run)).measure(run, BenchmarkRun.intOption("rounds", 5));
         }
     }
 
@@ -192,6 +194,8 @@ public final class BuildComparisonBenchmark {
         Path operatorFile = manager.local().dataDirectory().resolve("operator.json");
         double contextMillis = commandCpuMillis(manager, launcher, "status", "--context", operatorFile);
         recordSample("'fabric status --context FILE', client CPU ms", build, contextMillis);
+        double listMillis = commandCpuMillis(manager, launcher, "node", "list", "--context", operatorFile);
+        recordSample("'fabric node list --context FILE', client CPU ms", build, listMillis);
         recordSample("--version", build, commandCpuMillis(manager, launcher, "--version"));
         recordSample("--help", build, commandCpuMillis(manager, launcher, "--help"));
     }
@@ -218,6 +222,7 @@ public final class BuildComparisonBenchmark {
         Duration restartLatency =
                 Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
         recordSample("'peer run' after interface loss to first ping reply, ms", build, restartLatency.toNanos() / 1e6);
+        build.observeRuntime(peer);
         return peer;
     }
 

@@ -31,6 +31,7 @@ final class BusyMeshScenarios {
         try (ClusterDriver cluster = build.cluster(3).withRoutedNetwork().start()) {
             List<NodeDriver> peers =
                     cluster.addPeers(BenchmarkRun.intOption("peers", 30), cluster.peerToken(), List.of());
+            build.observeRuntime(peers.get(0));
             List<Address> addresses = peers.stream().map(NodeDriver::v4).toList();
             List<ProcessHandle> processes = peers.stream()
                     .flatMap(peer -> peer.host().processes().stream())
@@ -88,7 +89,7 @@ final class BusyMeshScenarios {
 
     /** Pings all pairs of the large cluster once, as the scale test does. */
     static void sweep(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
-        try (ClusterDriver cluster = ClusterCostScenarios.startLarge(build)) {
+        try (ClusterDriver cluster = ClusterCostScenarios.startLarge(build, results)) {
             Await.sleep(ClusterCostScenarios.warmup());
             Duration elapsed = MeshProber.await(cluster.nodes(), WAKE_TIMEOUT.multipliedBy(4))
                     .requireComplete()

@@ -48,11 +48,13 @@ final class ClusterCostScenarios {
         try (ClusterDriver cluster = build.cluster(MANAGERS).withRoutedNetwork().start()) {
             results.accept(
                     ConnectivityMetric.CONCURRENT_START, startAtOnce(cluster, BenchmarkRun.intOption("peers", 30)));
+            build.observeRuntime(cluster.peers().get(0));
             Map<NodeDriver, Usage> usage = measureUsage(cluster);
             results.accept(ConnectivityMetric.IDLE_PACKETS, 60 * mean(usage, cluster.peers(), Usage::packets));
             results.accept(ConnectivityMetric.IDLE_KILOBYTES, 60 * mean(usage, cluster.peers(), Usage::bytes) / 1e3);
             results.accept(ConnectivityMetric.IDLE_PEER_CPU, 100 * mean(usage, cluster.peers(), Usage::cpuSeconds));
             results.accept(ConnectivityMetric.IDLE_PEER_MEMORY, mean(usage, cluster.peers(), Usage::residentMib));
+            results.accept(ConnectivityMetric.IDLE_PRIVATE_MEMORY, mean(usage, cluster.peers(), Usage::anonymousMib));
             results.accept(
                     ConnectivityMetric.IDLE_MANAGER_PACKETS, 60 * mean(usage, cluster.managers(), Usage::packets));
             results.accept(
@@ -74,6 +76,7 @@ final class ClusterCostScenarios {
     private static double idlePackets(BenchmarkedBuild build, int count) {
         try (ClusterDriver cluster = build.cluster(MANAGERS).withRoutedNetwork().start()) {
             List<NodeDriver> peers = cluster.addPeers(count, cluster.peerToken(), List.of());
+            build.observeRuntime(peers.get(0));
             return 60 * mean(measureUsage(cluster), peers, Usage::packets);
         }
     }
@@ -81,7 +84,7 @@ final class ClusterCostScenarios {
     /** Measures the joins, the idle cluster, a policy change and a key rotation, in this order. */
     static void large(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
         long startNanos = System.nanoTime();
-        try (ClusterDriver cluster = startLarge(build)) {
+        try (ClusterDriver cluster = startLarge(build, results)) {
             List<NodeDriver> peers = cluster.peers();
             results.accept(ConnectivityMetric.LARGE_JOIN, seconds(Durations.since(startNanos)));
 
@@ -101,7 +104,7 @@ final class ClusterCostScenarios {
         }
     }
 
-    static ClusterDriver startLarge(BenchmarkedBuild build) {
+    static ClusterDriver startLarge(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
         String engine = System.getProperty("bench.engine", "docker").toUpperCase(Locale.ROOT);
         ClusterDriver cluster = build.cluster(MANAGERS)
                 .withRoutedNetwork()
@@ -109,7 +112,11 @@ final class ClusterCostScenarios {
                 .start();
         try {
             cluster.managers().forEach(manager -> manager.setCpuWeight(MANAGER_WEIGHT));
-            var unused = cluster.addPeers(BenchmarkRun.intOption("large", 100), cluster.peerToken(), List.of());
+            JoinToken token = cluster.peerToken();
+            long startNanos = System.nanoTime();
+            List<NodeDriver> peers = cluster.addPeers(BenchmarkRun.intOption("large", 100), token, List.of());
+            results.accept(ConnectivityMetric.LARGE_JOIN_RATE, peers.size() / seconds(Durations.since(startNanos)));
+            build.observeRuntime(peers.get(0));
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
@@ -175,7 +182,7 @@ final class ClusterCostScenarios {
                     .mapToDouble(process -> seconds(process.cpu()))
                     .sum();
             double residentMib = processes.stream()
-                    .filter(process -> process.name().equals("java"))
+                    .filter(ProcessResourceUsage::isRuntime)
                     .mapToDouble(process -> process.residentKib() / 1024.0)
                     .sum();
             double anonymousMib = processes.stream()

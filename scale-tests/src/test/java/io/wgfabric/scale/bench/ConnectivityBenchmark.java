@@ -72,7 +72,7 @@ public final class ConnectivityBenchmark {
     }
 
     private void measure(BenchmarkRun run, List<String> names) throws IOException {
-        List<BenchmarkedBuild> builds = BenchmarkedBuild.all();
+        List<BenchmarkedBuild> builds = BenchmarkedBuild.all(run);
         for (int round = 0; round < BenchmarkRun.intOption("rounds", 5); round++) {
             SCENARIOS.forEach((name, scenario) -> {
                 if (names.contains(name)) {

@@ -78,6 +78,7 @@ public final class FlowLogBenchmark {
 
     private void measure() throws IOException {
         NodeDriver idlePeer = UserspacePeerBenchmark.join(fabric, "--userspace");
+        run.observeRuntime("agents", idlePeer);
         List<Server> servers = startServers();
         List<Workload> workloads = new ArrayList<>();
         for (Server server : servers) {

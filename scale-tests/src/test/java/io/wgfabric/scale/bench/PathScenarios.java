@@ -46,9 +46,9 @@ final class PathScenarios {
     /** Blocks the direct path of pairs that exchange pings. Each trial has its own pair, so no path must recover. */
     static void failover(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
         try (ClusterDriver cluster = start(build)) {
-            List<NodeDriver> senders = addPeers(cluster, RATES.size(), number -> lanHost(cluster, number));
+            List<NodeDriver> senders = addPeers(build, cluster, RATES.size(), number -> lanHost(cluster, number));
             List<NodeDriver> receivers = addPeers(
-                    cluster, Math.max(TRIALS, RATES.size()), number -> lanHost(cluster, RATES.size() + number));
+                    build, cluster, Math.max(TRIALS, RATES.size()), number -> lanHost(cluster, RATES.size() + number));
             for (int trial = 0; trial < TRIALS; trial++) {
                 List<Flow> flows = new ArrayList<>();
                 for (int i = 0; i < RATES.size(); i++) {
@@ -120,8 +120,8 @@ final class PathScenarios {
     /** Sends one ping from each of several peers to the next, which it has never talked to. */
     static void firstPacket(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
         try (ClusterDriver cluster = start(build)) {
-            List<NodeDriver> onLan = addPeers(cluster, TRIALS + 1, number -> lanHost(cluster, number));
-            List<NodeDriver> behindNats = addPeers(cluster, TRIALS + 1, number -> natHost(cluster, number));
+            List<NodeDriver> onLan = addPeers(build, cluster, TRIALS + 1, number -> lanHost(cluster, number));
+            List<NodeDriver> behindNats = addPeers(build, cluster, TRIALS + 1, number -> natHost(cluster, number));
             Await.sleep(ClusterCostScenarios.warmup());
             for (int trial = 0; trial < TRIALS; trial++) {
                 results.accept(
@@ -136,7 +136,7 @@ final class PathScenarios {
     /** Starts an agent whose host has lost its interfaces, as in a reboot. */
     static void restart(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
         try (ClusterDriver cluster = build.cluster(1).withRoutedNetwork().start()) {
-            List<NodeDriver> peers = addPeers(cluster, 2, number -> lanHost(cluster, number));
+            List<NodeDriver> peers = addPeers(build, cluster, 2, number -> lanHost(cluster, number));
             NodeDriver peer = peers.get(1);
             Address target = peers.get(0).v4();
             var unused = peer.machine().awaitPing(target);
@@ -180,7 +180,7 @@ final class PathScenarios {
     /** Measures TCP throughput with the direct path blocked, then also all UDP of one peer, then of both. */
     static void relay(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
         try (ClusterDriver cluster = start(build)) {
-            List<NodeDriver> peers = addPeers(cluster, 2, number -> lanHost(cluster, number));
+            List<NodeDriver> peers = addPeers(build, cluster, 2, number -> lanHost(cluster, number));
             NodeDriver sender = peers.get(0);
             NodeDriver receiver = peers.get(1);
             NamespaceTestHost router = cluster.network().backbone();
@@ -225,12 +225,14 @@ final class PathScenarios {
     }
 
     /** Adds peers without sending any packet through their tunnels. */
-    private static List<NodeDriver> addPeers(ClusterDriver cluster, int count, IntFunction<NamespaceTestHost> hosts) {
+    private static List<NodeDriver> addPeers(
+            BenchmarkedBuild build, ClusterDriver cluster, int count, IntFunction<NamespaceTestHost> hosts) {
         List<NodeDriver> peers = IntStream.rangeClosed(1, count)
                 .mapToObj(number -> cluster.createNode(NodeRole.PEER, hosts.apply(number)))
                 .toList();
         peers.forEach(peer -> peer.launch(cluster.peerToken()));
         peers.forEach(NodeDriver::awaitReady);
+        build.observeRuntime(peers.get(0));
         return peers;
     }
 

@@ -86,6 +86,7 @@ public final class StartupLatencyBenchmark {
             NodeDriver peer = fabric.createNode(NodeRole.PEER);
             joinMillis.add(toMillis(Durations.measure(() -> peer.launch(token))
                     .plus(peer.machine().awaitPing(target))));
+            run.observeRuntime("peers", peer);
             peer.host().powerOff();
             restartMillis.add(toMillis(
                     Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target))));

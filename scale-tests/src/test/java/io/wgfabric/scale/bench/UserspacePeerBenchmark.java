@@ -44,7 +44,8 @@ public final class UserspacePeerBenchmark {
     private final NamespaceTestHost server;
     private final MarkdownTable throughput =
             new MarkdownTable("transfer", "FabricPeer Mbit/s", "bare Mbit/s", "ratio", "lowest ratio");
-    private final MarkdownTable footprint = new MarkdownTable("node", "JVM MiB", "other processes MiB", "idle CPU %");
+    private final MarkdownTable footprint =
+            new MarkdownTable("node", "main process MiB", "other processes MiB", "idle CPU %");
     private final Map<String, List<Round>> rounds = new LinkedHashMap<>();
 
     /** The throughput of both programs in Mbit/s. */
@@ -72,6 +73,7 @@ public final class UserspacePeerBenchmark {
     private void measure() throws IOException {
         NodeDriver ordinary = join(fabric);
         NodeDriver userspace = join(fabric, "--userspace");
+        run.observeRuntime("agents", ordinary);
         Address peer = startPeer(
                 fabric,
                 server,
@@ -206,9 +208,9 @@ public final class UserspacePeerBenchmark {
         return processes.stream().mapToLong(process -> process.cpu().toMillis()).sum();
     }
 
-    private static long residentMib(List<ProcessResourceUsage> processes, boolean jvm) {
+    private static long residentMib(List<ProcessResourceUsage> processes, boolean mainProcess) {
         return processes.stream()
-                        .filter(process -> process.name().equals("java") == jvm)
+                        .filter(process -> process.isRuntime() == mainProcess)
                         .mapToLong(ProcessResourceUsage::residentKib)
                         .sum()
                 >> 10;

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -88,13 +89,16 @@ final class ClusterScaleTest {
         MeshReachability mesh = assertFullMesh("after all nodes joined", MANAGERS + PEERS);
         Duration meshedAt = report.elapsed();
         peers.forEach(peer -> recordJoin("join", peer));
+        String runtimes =
+                peers.stream().map(peer -> peer.runtime().toString()).distinct().collect(Collectors.joining(" or "));
+        report.addEntry("peers", "runtime", runtimes);
         double joinSeconds = seconds(joinedAt.minus(start));
         report.addHeadline(
                 "Join rate",
                 PEERS / joinSeconds,
                 "peers/s",
-                PEERS + " peers in " + Math.round(joinSeconds)
-                        + " s, including the start of each peer's host and JVM on the same CPUs");
+                PEERS + " peers in " + Math.round(joinSeconds) + " s, including the start of each peer's host and "
+                        + runtimes + " agent on the same CPUs");
         report.addHeadline(
                 "Join latency",
                 report.series("join: process start → first ping"),

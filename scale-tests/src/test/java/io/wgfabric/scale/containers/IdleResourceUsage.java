@@ -24,7 +24,7 @@ final class IdleResourceUsage {
     private static final String RESIDENT_MEMORY = "resident memory, MiB";
     private static final String ANONYMOUS_MEMORY = "anonymous memory, MiB";
 
-    private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
+    private static final List<String> PROGRAMS = List.of("java", "fabric-native", "wireguard-go");
 
     private record ProcessSnapshot(long nanos, List<ProcessResourceUsage> processes) {
         private Duration cpu(String program) {

@@ -73,12 +73,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
         Path sharedDirectory = network.directory().resolve("site");
         Path bin = Files.createDirectories(sharedDirectory.resolve("bin"));
         Files.createDirectories(sharedDirectory.resolve("desk"));
-        List<String> javaCommand = new ArrayList<>(JavaCommandLineBuilder.fabric(JavaCommandLineBuilder.FAST_STARTUP));
-        String mainClass = javaCommand.remove(javaCommand.size() - 1);
-        Path launcher = Files.writeString(
-                bin.resolve("fabric"),
-                "#!/bin/sh\nexec '" + String.join("' '", javaCommand) + "' ${FABRIC_JAVA_OPTS-} " + mainClass
-                        + " \"$@\"\n");
+        Path launcher = Files.writeString(bin.resolve("fabric"), "#!/bin/sh\n" + fabricCommand() + " \"$@\"\n");
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
         StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
         for (String name : names) {
@@ -87,6 +82,17 @@ final class ShellTranscriptRunner implements AutoCloseable {
             hosts.append(address + " " + name + ".example.net\n");
         }
         Files.writeString(sharedDirectory.resolve("hosts"), hosts);
+    }
+
+    /** Returns the shell command that executes {@code fabric} with the caller's {@code FABRIC_JAVA_OPTS}. */
+    private static String fabricCommand() {
+        String launcher = System.getProperty(JavaCommandLineBuilder.LAUNCHER_PROPERTY);
+        if (launcher != null) {
+            return "exec env FABRIC_BUILD=never '" + launcher + "'";
+        }
+        List<String> java = new ArrayList<>(JavaCommandLineBuilder.fabric(JavaCommandLineBuilder.FAST_STARTUP));
+        String mainClass = java.remove(java.size() - 1);
+        return "exec '" + String.join("' '", java) + "' ${FABRIC_JAVA_OPTS-} " + mainClass;
     }
 
     private TestHostShell terminal(String name) {

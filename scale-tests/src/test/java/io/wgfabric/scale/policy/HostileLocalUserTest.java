@@ -107,7 +107,9 @@ final class HostileLocalUserTest extends NamespaceTestBase {
                 .get("/v1/nodes/db")
                 .requiredAt("/endpoints/sparePort")
                 .asInt();
-        await("the agent to reserve the port", () -> listenersOn(spare).contains("java"));
+        await(
+                "the agent to reserve the port",
+                () -> listenersOn(spare).contains("pid=" + db.machine().pid() + ","));
 
         db.kill();
         await("the port to be free", () -> listenersOn(spare).isBlank());

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.spi.ToolProvider;
 
-/** The launcher and this build's classes, run by the user {@code nobody} on a host without a TUN device. */
+/** The launcher and this build's classes and executable, run by the user {@code nobody} on a host without a TUN device. */
 final class UnprivilegedInstallation implements AutoCloseable {
     private static final String AS_NOBODY = """
         mount -t tmpfs none /dev/net && cd "$0" &&
@@ -31,6 +31,10 @@ final class UnprivilegedInstallation implements AutoCloseable {
             }
         }
         Files.copy(Path.of("../dist/src/bin/fabric"), directory.resolve("fabric"));
+        ExternalCommandRunner.Result executable = ExternalCommandRunner.run("../fabric", "--print-native");
+        if (executable.ok()) {
+            Files.copy(Path.of(executable.out().strip()), directory.resolve("fabric-native"));
+        }
         ExternalCommandRunner.runChecked("chmod", "-R", "a+rX", directory.toString());
         ExternalCommandRunner.runChecked("install", "-d", "-o", "nobody", home().toString());
     }

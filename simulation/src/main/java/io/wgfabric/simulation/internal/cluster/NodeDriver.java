@@ -11,6 +11,7 @@ import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ContinuousPing;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.LocalTestHost;
+import io.wgfabric.simulation.internal.machine.NodeRuntime;
 import io.wgfabric.simulation.internal.machine.ProcessResourceUsage;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.machine.TestHost;
@@ -327,9 +328,21 @@ public final class NodeDriver {
         return startTime;
     }
 
-    /** Returns the resource usage of the node's processes, including {@code java} and {@code wireguard-go}. */
+    /** Returns the resource usage of the node's processes, including {@code wireguard-go}. */
     public List<ProcessResourceUsage> processUsage() {
         return ProcessResourceUsage.collect(machine);
+    }
+
+    /** Returns the runtime of the node's process, as the process list shows it. Waits for a launcher to start it. */
+    public NodeRuntime runtime() {
+        // In a container, the first process is only the parent of the node.
+        String script = "if [ $1 = 1 ]; then cat /proc/[0-9]*/comm || :; else cat /proc/$1/comm; fi";
+        return Await.value(
+                "the process of " + this + " to start",
+                () -> machine.sh(script, machine.pid())
+                        .lines()
+                        .flatMap(program -> NodeRuntime.ofProgram(program).stream())
+                        .findFirst());
     }
 
     // The remaining methods delegate to the machine; see there for documentation.

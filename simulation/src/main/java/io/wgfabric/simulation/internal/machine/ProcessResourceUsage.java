@@ -35,6 +35,11 @@ public record ProcessResourceUsage(String name, long residentKib, long anonymous
     /** The length of a clock tick. USER_HZ is 100 on every Linux platform that runs Java. */
     private static final long TICK_MILLIS = 10;
 
+    /** Returns whether this is a JVM or the native executable, rather than a program that a node starts. */
+    public boolean isRuntime() {
+        return NodeRuntime.ofProgram(name).isPresent();
+    }
+
     public static List<ProcessResourceUsage> collect(TestHost machine) {
         return parse(machine.sh(SCRIPT, machine.pid()));
     }
