@@ -2,6 +2,7 @@
 # Runs the stages of .ci/stages and reports their results. Sourced in the project's root by .ci/run, .ci/full and
 # .ci/load, which set $time_limit_minutes, list their stages with 'stage', and then call 'main'.
 
+export FABRIC_RUNTIME=${FABRIC_RUNTIME:-jvm}
 results=$PWD/target/ci/${0##*/}
 capacity=$((100 * $(nproc)))
 listed=()
@@ -22,10 +23,11 @@ count_tests() {
 }
 
 # Prints the commit, with a suffix if it is not exactly what the stages test. MAVEN_OPTIONS can make a stage smaller.
+# The suffix +native keeps the results of the two runtimes apart.
 current_revision() {
-  local changes
+  local changes runtime=${FABRIC_RUNTIME#jvm}
   changes=$(git status --porcelain)
-  echo "$(git rev-parse --short HEAD)${changes:+-dirty}${MAVEN_OPTIONS:++options}"
+  echo "$(git rev-parse --short HEAD)${runtime:++$runtime}${changes:+-dirty}${MAVEN_OPTIONS:++options}"
 }
 
 # Stages build the current sources, so an edit during a run means that the later results are not for its commit.
@@ -35,7 +37,7 @@ check_revision() {
 
 # Succeeds if the stage has passed on exactly the current commit.
 has_passed() {
-  [[ $revision =~ ^[0-9a-f]+$ ]] && grep -qs "^passed .* $revision\$" "$results/$1.result"
+  [[ $revision =~ ^[0-9a-f]+(\+native)?$ ]] && grep -qs "^passed .* $revision\$" "$results/$1.result"
 }
 
 # Runs a stage as a child process. 'wait -n' loses a job that a signal has killed, so this turns that into an exit status.
@@ -156,6 +158,8 @@ main() {
       pending+=("$stage")
     fi
   done
+  # Build the executable first, so that it does not count towards the time limit of the first stages.
+  [ "$FABRIC_RUNTIME" = jvm ] || .ci/stages --prepare
   run_stages "${pending[@]}"
   report "${selected[@]}"
 }

@@ -10,10 +10,15 @@ permissions:
 
 jobs:
   full:
+    strategy:
+      fail-fast: false
+      matrix:
+        runtime: [jvm, native]
     uses: ./.github/workflows/script.yaml
     with:
       script: .ci/full
-      timeout-minutes: 180
+      runtime: ${{ matrix.runtime }}
+      timeout-minutes: 210
 
   list-load-stages:
     runs-on: ubuntu-24.04
