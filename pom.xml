@@ -101,6 +101,7 @@
     <!-- Must match Spring Boot's version. -->
     <flyway.version>12.11.0</flyway.version>
     <go.version>1.26.8</go.version>
+    <graalvm.version>25.0.2</graalvm.version>
     <grpc.version>1.85.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Must use the same minor version of JGroups as this project. -->
@@ -889,6 +890,14 @@
       </properties>
       <modules>
         <module>dist</module>
+      </modules>
+    </profile>
+    <!-- mvn -Pnative -pl fabric-cli/native -am package -DskipTests: builds the agent and the CLI as one executable. It
+         needs GraalVM or Mandrel 25 in GRAALVM_HOME. -->
+    <profile>
+      <id>native</id>
+      <modules>
+        <module>fabric-cli/native</module>
       </modules>
     </profile>
     <!-- Adds the tests with Kafka, MongoDB and other large libraries; the stage 'libraries' runs them. -->

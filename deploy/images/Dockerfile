@@ -17,7 +17,7 @@ COPY newest-wireguard-go /build/
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
   && apt-get install -q -y --no-install-recommends \
-    ca-certificates conntrack fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
+    conntrack fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
   && /build/newest-wireguard-go \
   && rm -rf /var/lib/apt/lists/*
 COPY collect /build/

@@ -27,7 +27,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point of the {@code fabric} command. Starting a JVM takes longer than most commands, so they are delegated
+ * The entry point of the {@code fabric} command. Starting a JVM takes longer than most commands, so a JVM delegates them
  * to the node running on this host ({@link ForwardedCommandHandler}) if possible. To start quickly, this class loads few
  * classes and uses no lambdas.
  */
@@ -85,6 +85,11 @@ public final class FabricMain {
         return arguments.length > 1 && List.of("init", "join", "run").contains(arguments[1]);
     }
 
+    /** Returns whether this is the native executable, or its build. */
+    static boolean isNative() {
+        return System.getProperty("org.graalvm.nativeimage.imagecode") != null;
+    }
+
     static String version() {
         return "fabric " + BuildVersion.text();
     }
@@ -99,7 +104,7 @@ public final class FabricMain {
     private static int delegate(List<String> arguments) {
         boolean started = false;
         try {
-            Path socket = socketPath(arguments);
+            Path socket = isNative() ? null : socketPath(arguments);
             if (socket == null || !Files.exists(socket)) {
                 return NOT_HANDLED;
             }

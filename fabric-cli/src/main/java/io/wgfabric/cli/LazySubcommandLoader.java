@@ -17,7 +17,7 @@ final class LazySubcommandLoader {
 
     static void addAll(CommandLine parent) {
         for (Class<?> child : children(parent, true)) {
-            addAll(add(parent, child));
+            addTree(parent, child);
         }
     }
 
@@ -33,14 +33,26 @@ final class LazySubcommandLoader {
         }
         for (Class<?> child : children(parent, true)) {
             if (names(child).stream().anyMatch(args::contains)) {
-                addAll(add(parent, child));
+                addTree(parent, child);
             } else {
-                Command annotation = child.getAnnotation(Command.class);
-                CommandSpec stub = CommandSpec.create().name(annotation.name()).aliases(annotation.aliases());
-                stub.usageMessage().description(annotation.description());
-                parent.addSubcommand(stub);
+                addStub(parent, child);
             }
         }
+    }
+
+    private static void addTree(CommandLine parent, Class<?> child) {
+        if (FabricMain.isNative() && RootCommand.SERVER_COMMANDS.contains(child)) {
+            addStub(parent, child);
+        } else {
+            addAll(add(parent, child));
+        }
+    }
+
+    private static void addStub(CommandLine parent, Class<?> child) {
+        Command annotation = child.getAnnotation(Command.class);
+        CommandSpec stub = CommandSpec.create().name(annotation.name()).aliases(annotation.aliases());
+        stub.usageMessage().description(annotation.description());
+        parent.addSubcommand(stub);
     }
 
     private static CommandLine add(CommandLine parent, Class<?> child) {
@@ -59,7 +71,7 @@ final class LazySubcommandLoader {
         return children;
     }
 
-    private static List<String> names(Class<?> command) {
+    static List<String> names(Class<?> command) {
         Command annotation = command.getAnnotation(Command.class);
         List<String> names = new ArrayList<>(List.of(annotation.aliases()));
         names.add(annotation.name());

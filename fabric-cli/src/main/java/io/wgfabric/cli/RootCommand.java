@@ -87,6 +87,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 })
 public final class RootCommand {
 
+    /** The commands that need a manager's libraries. The native executable passes them to the JVM launcher. */
+    public static final List<Class<?>> SERVER_COMMANDS = List.of(ServerCommand.class, RestoreBackupCommand.class);
+
     static final String ERROR_PREFIX = "fabric: ";
 
     static final String EXAMPLES_HEADING = "%nExamples:%n";
@@ -114,6 +117,15 @@ public final class RootCommand {
     private boolean verbose;
 
     private RootCommand() {}
+
+    /** Returns whether the arguments select one of the {@link #SERVER_COMMANDS}. */
+    public static boolean isServerCommand(List<String> arguments) {
+        return arguments.stream()
+                .filter(argument -> !argument.startsWith("-"))
+                .limit(1)
+                .anyMatch(name -> SERVER_COMMANDS.stream()
+                        .anyMatch(command -> LazySubcommandLoader.names(command).contains(name)));
+    }
 
     /**
      * Builds the picocli parser for the given arguments. It has only the subcommands that they need. Without arguments,

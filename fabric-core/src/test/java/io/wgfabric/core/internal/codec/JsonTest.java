@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.codec;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -10,6 +11,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.TrafficStats;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.protocol.internal.FeatureLevels;
@@ -28,8 +30,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -83,6 +87,30 @@ class JsonTest {
     @MethodSource("values")
     void recordSurvivesARoundTrip(Object value) {
         assertEquals(value, Json.read(Json.write(value), value.getClass()));
+    }
+
+    record Owners(Map<NodeName, String> names, Map<Prefix, String> subnets) {}
+
+    @Test
+    void valueTypeSurvivesARoundTripAsAKey() {
+        var owners = new Owners(Map.of(NodeName.parse("web.acme"), "a"), Map.of(Prefix.parse("10.0.0.0/8"), "b"));
+
+        assertEquals(owners, Json.read(Json.write(owners), Owners.class));
+    }
+
+    static final class Counter {
+        int count;
+    }
+
+    @Test
+    void refusesToBindAClassThatIsNotARecord() {
+        List<Executable> uses =
+                List.of(() -> Json.write(new Counter()), () -> Json.mapper().readValue("{\"count\":1}", Counter.class));
+        for (Executable use : uses) {
+            String message =
+                    String.valueOf(assertThrows(JacksonException.class, use).getMessage());
+            assertTrue(message.contains("must be a record"), message);
+        }
     }
 
     @Test

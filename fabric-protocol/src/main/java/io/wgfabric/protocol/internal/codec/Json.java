@@ -39,6 +39,7 @@ import tools.jackson.databind.util.NameTransformer;
 /**
  * The project-wide JSON mapper. It writes record components in declaration order, value types as strings, bytes in
  * Base64 and times in ISO 8601. Parsing is strict: unknown fields, null primitives and trailing tokens are errors.
+ * Only records are bound to JSON objects.
  */
 public final class Json {
     private static final int MAX_DEPTH = 32;
@@ -128,8 +129,11 @@ public final class Json {
                 .maxNestingDepth(MAX_DEPTH)
                 .maxStringLength(MAX_STRING_LENGTH)
                 .build();
-        return JsonMapper.builder(
-                        JsonFactory.builder().streamReadConstraints(limits).build())
+        return JsonMapper.builder(JsonFactory.builder()
+                        .streamReadConstraints(limits)
+                        // These parsers need the foreign memory API, which the native executable lacks.
+                        .disable(StreamReadFeature.USE_FAST_DOUBLE_PARSER, StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER)
+                        .build())
                 .changeDefaultVisibility(visibility -> visibility
                         .withFieldVisibility(Visibility.ANY)
                         .withGetterVisibility(Visibility.NONE)
@@ -145,6 +149,7 @@ public final class Json {
                 .addMixIn(TextEnum.class, TextEnumMixin.class)
                 .addMixIn(ChangeEvent.class, ChangeEventMixin.class)
                 .addModule(JsonValueTypes.module())
+                .addModule(RecordsOnlyModule.create())
                 .build();
     }
 

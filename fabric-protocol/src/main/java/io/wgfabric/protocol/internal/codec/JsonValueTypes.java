@@ -73,20 +73,6 @@ final class JsonValueTypes {
     static SimpleModule module() {
         SimpleModule module = new SimpleModule("fabric-values");
         STRING_FORMATS.forEach(format -> register(module, format));
-        module.addKeyDeserializer(Address.class, new KeyDeserializer() {
-            @Override
-            public Object deserializeKey(String key, DeserializationContext context) {
-                return Address.parse(key);
-            }
-        });
-        module.addKeyDeserializer(NodeId.class, new KeyDeserializer() {
-            @Override
-            public Object deserializeKey(String key, DeserializationContext context) {
-                return NodeId.isValid(key)
-                        ? new NodeId(key)
-                        : context.handleWeirdKey(NodeId.class, key, "invalid node ID");
-            }
-        });
         module.addSerializer(Revision.class, new ValueSerializer<Revision>() {
             @Override
             public void serialize(Revision value, JsonGenerator out, SerializationContext context) {
@@ -123,6 +109,16 @@ final class JsonValueTypes {
             @Override
             public void serialize(T value, JsonGenerator out, SerializationContext context) {
                 out.writeString(format.format().apply(value));
+            }
+        });
+        module.addKeyDeserializer(format.type(), new KeyDeserializer() {
+            @Override
+            public Object deserializeKey(String key, DeserializationContext context) {
+                try {
+                    return format.parse().apply(key);
+                } catch (IllegalArgumentException | DateTimeException e) {
+                    return context.handleWeirdKey(format.type(), key, "%s", e.getMessage());
+                }
             }
         });
         module.addDeserializer(format.type(), new ValueDeserializer<T>() {
