@@ -48,8 +48,14 @@ class EmbeddingGuideTest {
      * The Maven modules that are not listed in the BOM. These are the BOM itself, the distribution, the examples and
      * the tests.
      */
-    private static final Set<String> UNPUBLISHED_MODULES =
-            Set.of("fabric-bom", "dist", "examples", "examples/orders", "compatibility/libraries", "scale-tests");
+    private static final Set<String> UNPUBLISHED_MODULES = Set.of(
+            "fabric-cli/native",
+            "fabric-bom",
+            "dist",
+            "examples",
+            "examples/orders",
+            "compatibility/libraries",
+            "scale-tests");
 
     private static final String EMBED_TUTORIAL = "docs/tutorials/embed.md";
     private static final String PEER_TUTORIAL = "docs/tutorials/java-peer.md";
