@@ -23,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -55,11 +56,12 @@ public final class FabricMain {
 
     /** Runs a {@code fabric} command and returns its exit status. May be called only once per process. */
     public static int run(String... arguments) {
-        if (arguments.length > 0 && arguments[0].equals("server")) {
+        List<String> words = commandWords(arguments);
+        if (words.indexOf("server") == 0) {
             rejectJavaSerialization();
         }
-        if (startsNode(arguments) && arguments[0].equals("peer")) {
-            prepareAgent(arguments[1].equals("join"));
+        if (startsNode(arguments) && words.get(0).equals("peer")) {
+            prepareAgent(words.get(1).equals("join"));
         }
         int status = startsNode(arguments) ? NOT_HANDLED : delegate(List.of(arguments));
         return status == NOT_HANDLED ? RootCommand.run(arguments) : status;
@@ -82,7 +84,19 @@ public final class FabricMain {
     }
 
     static boolean startsNode(String[] arguments) {
-        return arguments.length > 1 && List.of("init", "join", "run").contains(arguments[1]);
+        List<String> words = commandWords(arguments);
+        return words.size() > 1 && List.of("init", "join", "run").contains(words.get(1));
+    }
+
+    /** Returns the arguments that are not options. They start with the command's name, which may follow --verbose. */
+    static List<String> commandWords(String... arguments) {
+        List<String> words = new ArrayList<>();
+        for (String argument : arguments) {
+            if (!argument.startsWith("-")) {
+                words.add(argument);
+            }
+        }
+        return words;
     }
 
     /** Returns whether this is the native executable, or its build. */

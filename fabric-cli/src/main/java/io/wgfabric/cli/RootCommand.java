@@ -119,9 +119,8 @@ public final class RootCommand {
     private RootCommand() {}
 
     /** Returns whether the arguments select one of the {@link #SERVER_COMMANDS}. */
-    public static boolean isServerCommand(List<String> arguments) {
-        return arguments.stream()
-                .filter(argument -> !argument.startsWith("-"))
+    public static boolean isServerCommand(String... arguments) {
+        return FabricMain.commandWords(arguments).stream()
                 .limit(1)
                 .anyMatch(name -> SERVER_COMMANDS.stream()
                         .anyMatch(command -> LazySubcommandLoader.names(command).contains(name)));

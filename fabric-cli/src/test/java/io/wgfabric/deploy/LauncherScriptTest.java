@@ -83,6 +83,7 @@ class LauncherScriptTest {
     void passesJoinTokenInEnvironmentInsteadOfArguments() throws Exception {
         assertEquals("peer join --name web 1, token abc", launch("peer", "join", "--token", "abc", "--name", "web 1"));
         assertEquals("server join --name m2, token abc", launch("server", "join", "--name", "m2", "--token=abc"));
+        assertEquals("--verbose peer join, token abc", launch("--verbose", "peer", "join", "--token", "abc"));
         assertEquals("peer join, token none", launch("peer", "join"));
         assertEquals("token create --role peer, token none", launch("token", "create", "--role", "peer"));
     }
@@ -108,6 +109,7 @@ class LauncherScriptTest {
         assertEquals("native:", launch());
         for (String command : List.of("server", "restore", "lab")) {
             assertEquals(command + " --help, token none", launch(command, "--help"));
+            assertEquals("--verbose " + command + ", token none", launch("--verbose", command));
         }
     }
 

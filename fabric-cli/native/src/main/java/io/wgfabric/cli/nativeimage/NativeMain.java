@@ -37,8 +37,8 @@ public final class NativeMain {
             return;
         }
         Path executable = Path.of(ProcessProperties.getExecutableName());
-        if (RootCommand.isServerCommand(command)) {
-            replaceProcess(findJvmLauncher(executable), command, Map.of());
+        if (RootCommand.isServerCommand(arguments)) {
+            replaceProcess(findJvmLauncher(executable), command, Map.of("FABRIC_RUNTIME", "jvm"));
         }
         TokenArgument.extract(command)
                 .ifPresent(found ->

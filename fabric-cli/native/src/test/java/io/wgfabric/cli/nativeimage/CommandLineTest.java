@@ -30,7 +30,7 @@ class CommandLineTest {
         for (CommandLine command : withDescendants(RootCommand.commandLine()).toList()) {
             List<String> words = List.of((command.getCommandSpec().qualifiedName() + " --help").split(" ", -1));
             String[] arguments = words.subList(1, words.size()).toArray(String[]::new);
-            if (!RootCommand.isServerCommand(List.of(arguments))) {
+            if (!RootCommand.isServerCommand(arguments)) {
                 assertEquals(command.getUsageMessage(Ansi.OFF), NativeExecutable.run("", arguments));
             }
         }
