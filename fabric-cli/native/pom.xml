@@ -52,7 +52,7 @@
         </exclusion>
         <exclusion>
           <groupId>com.nimbusds</groupId>
-          <artifactId>*</artifactId>
+          <artifactId>oauth2-oidc-sdk</artifactId>
         </exclusion>
         <exclusion>
           <groupId>io.micrometer</groupId>
@@ -84,6 +84,19 @@
 
   <build>
     <plugins>
+      <!-- Sets a property to the path of each dependency. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>paths</id>
+            <goals>
+              <goal>properties</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -136,6 +149,8 @@
           </environmentVariables>
           <buildArgs>
             <buildArg>-march=${native.march}</buildArg>
+            <!-- Fails the build, instead of the command, if a command needs one of the excluded libraries. -->
+            <buildArg>--link-at-build-time-paths=${io.wgfabric:fabric-cli:jar}</buildArg>
             <!-- Netty would initialize its classes during the build, and keep the build machine's CPU count and addresses. -->
             <buildArg>--exclude-config</buildArg>
             <buildArg>/netty-[^/]*\.jar$</buildArg>

@@ -76,6 +76,7 @@ final class NativeImageDriver {
                 case "--color=" -> builderOptions.add("-H:Color=" + value);
                 case "-march=" -> builderOptions.add("-H:MicroArchitecture=" + value);
                 case "-O" -> builderOptions.add("-H:Optimize=" + argument.substring(2));
+                case "--link-at-build-time-paths=" -> builderOptions.add("-H:LinkAtBuildTimePaths=" + value);
                 case "--initialize-at-build-time=" -> initialize(value, "build_time");
                 case "--initialize-at-run-time=" -> initialize(value, "run_time");
                 case "--enable-native-access=" -> {

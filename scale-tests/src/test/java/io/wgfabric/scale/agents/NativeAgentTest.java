@@ -130,7 +130,7 @@ final class NativeAgentTest extends NamespaceTestBase {
     @Test
     void serverCommandStartsTheJvmOrSaysWhatToInstall() throws IOException {
         NamespaceTestHost host = addHost("server");
-        List<String> init = args("server", "init", "--setup-only", "--no-tunnel", "--name", "other");
+        List<String> init = args("--verbose", "server", "init", "--setup-only", "--no-tunnel", "--name", "other");
         Path alone = Files.copy(executable, host.disk().resolve("fabric-native"));
 
         ExternalCommandRunner.Result refused = host.run(args(alone, init));
@@ -141,8 +141,29 @@ final class NativeAgentTest extends NamespaceTestBase {
         assertTrue(started.ok() && started.out().contains("is up"), started.out() + started.err());
     }
 
-    /** A node in DNS shows that the agent holds the netmap, and the zone in addition. */
+    /** The CLI checks these keys with a library of the managers. */
     @Order(6)
+    @Test
+    void appliesAJoinRuleWithKeys() throws IOException {
+        NamespaceTestHost host = cluster.manager().host();
+        Files.writeString(host.disk().resolve("jwks.json"), """
+                {"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}
+                """);
+        Path rules = Files.writeString(host.disk().resolve("rules.yaml"), """
+                joinRules:
+                  - {name: ci, issuer: 'https://ci.example.net', audience: fabric, jwksFile: jwks.json,
+                     claims: {sub: build}, tags: [ci]}
+                """);
+        Path operator = cluster.manager().local().dataDirectory().resolve("operator.json");
+
+        ExternalCommandRunner.Result result =
+                host.run(args(executable, "apply", "-f", rules, "--yes", "--context", operator));
+
+        assertTrue(result.ok() && result.out().contains("1 change applied"), result.out() + result.err());
+    }
+
+    /** A node in DNS shows that the agent holds the netmap, and the zone in addition. */
+    @Order(7)
     @Test
     void largeNetmapFitsTheHeap() {
         setPolicy("{from: ['tag:monitor'], to: ['*']}");
