@@ -76,7 +76,7 @@ finish_stage() {
   fi
   check_revision
   echo "$result $((SECONDS - start)) $run $failed $revision" >"$results/$stage.result"
-  [ "$result" = passed ] || tail -n 100 "$log" | sed "s/^/$stage | /"
+  [ "$result" = passed ] || tail -n 100 "$log" | awk -v stage="$stage" '{ print stage " | " $0 }'
   echo "==> $stage: $result in $((SECONDS - start)) s"
 }
 
