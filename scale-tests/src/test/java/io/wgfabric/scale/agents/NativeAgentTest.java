@@ -108,7 +108,7 @@ final class NativeAgentTest extends NamespaceTestBase {
 
     @Order(4)
     @Test
-    void userspacePeerStartsWithoutWarnings() {
+    void userspacePeerStartsWithoutWarningsAndHandlesSignals() {
         NamespaceTestHost host = addHost("userspace");
         host.setCommand(List.of(executable.toString()));
 
@@ -119,7 +119,9 @@ final class NativeAgentTest extends NamespaceTestBase {
         cluster.manager().host().awaitPing(addressOf(host));
 
         assertNoWarning(host.output());
-        host.kill();
+
+        host.sh("kill -PIPE $1 && kill -TERM $1", host.pid());
+        assertEquals(0, host.awaitExit());
     }
 
     private static void assertNoWarning(String output) {

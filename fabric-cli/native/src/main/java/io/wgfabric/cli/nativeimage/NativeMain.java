@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.graalvm.nativeimage.ProcessProperties;
+import org.graalvm.nativeimage.VMRuntime;
 import org.graalvm.nativeimage.c.function.CFunction;
 
 /** The entry point of the native executable. It does what the launcher script does for the JVM. */
@@ -43,6 +44,8 @@ public final class NativeMain {
         TokenArgument.extract(command)
                 .ifPresent(found ->
                         replaceProcess(executable, found.otherArguments(), Map.of("FABRIC_TOKEN", found.token())));
+        // Installs the signal handlers. Native Image leaves this to an executable that parses no runtime options.
+        VMRuntime.initialize();
         setSystemProperties();
         FabricMain.main(arguments);
     }
