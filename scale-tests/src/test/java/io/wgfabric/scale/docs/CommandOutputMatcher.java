@@ -32,6 +32,9 @@ final class CommandOutputMatcher {
         rules.put(Pattern.compile("^(n-\\w+ +\\S+ +(?:manager|peer) .*) {3}\\S.*"), "$1 OS");
         rules.put(Pattern.compile("\\((wireguard-go|kernel)\\b[^)]*\\)"), "(WIREGUARD)");
         rules.put(Pattern.compile("\\b[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z"), "TIME");
+        // The source of an audit entry for a command on the first manager. Only the JVM's CLI forwards commands to the
+        // running manager, which sends them over loopback.
+        rules.put(Pattern.compile("(TIME +operator:\\S+ +)(127\\.0\\.0\\.1|10\\.77\\.0\\.11) "), "$1FIRST-MANAGER ");
         rules.put(Pattern.compile("\\b([a-z])-[0-9a-v]{13}\\b"), "$1-ID");
         rules.put(Pattern.compile("\\bjoin:[0-9a-f]+"), "join:ID");
         rules.put(Pattern.compile("\\bfd[0-9a-f]{2}:[0-9a-f]{1,4}:[0-9a-f]{1,4}::"), "fd::");

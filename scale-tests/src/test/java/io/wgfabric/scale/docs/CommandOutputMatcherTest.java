@@ -39,6 +39,15 @@ final class CommandOutputMatcherTest {
     }
 
     @Test
+    void acceptsOnlyFirstManagersOwnAddressesAsSameAuditSource() {
+        String row = "7   2027-01-02T06:42:58.858Z   operator:admin   %s   tag-node   kiosk";
+        List<String> documented = List.of(row.formatted("127.0.0.1"));
+
+        assertTrue(CommandOutputMatcher.matches(documented, List.of(row.formatted("10.77.0.11"))));
+        assertFalse(CommandOutputMatcher.matches(documented, List.of(row.formatted("10.77.0.12"))));
+    }
+
+    @Test
     void allowsExtraButNotMissingProgressLines() {
         String joined = "Manager m3 has joined as a voter.";
         List<String> withProgress = List.of(
