@@ -35,7 +35,11 @@ final class AgentOptions {
                     + " which reads *.prom files (env FABRIC_METRICS_FILE). Default: disabled.")
     private @Nullable Path metricsFile;
 
-    /** Prints the message, starts the agent and calls {@link #supervise}. The given managers are tried first. */
+    /**
+     * Starts the agent and calls {@link #supervise}. The given managers are tried first.
+     *
+     * @param message printed once local commands can reach the agent, so that a script can wait for it
+     */
     boolean runAgent(
             LocalNodeStore store,
             List<String> managers,
@@ -45,8 +49,6 @@ final class AgentOptions {
             PrintWriter out)
             throws IOException, InterruptedException {
         DirectoryLock lock = lock(store);
-        out.println(message);
-        out.flush();
         var started = new CountDownLatch(1);
         if (leaveOnStop) {
             // Otherwise a signal during the start would leave an ephemeral node registered, with its tunnel up.
@@ -64,7 +66,12 @@ final class AgentOptions {
                     leave(store);
                 }
             };
-            return supervise(store, agent, localApi, shutdown, started::countDown, rejoins, out);
+            Runnable onReady = () -> {
+                started.countDown();
+                out.println(message);
+                out.flush();
+            };
+            return supervise(store, agent, localApi, shutdown, onReady, rejoins, out);
         } finally {
             started.countDown();
         }

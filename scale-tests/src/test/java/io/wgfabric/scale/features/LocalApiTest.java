@@ -87,7 +87,17 @@ final class LocalApiTest extends NamespaceTestBase {
         assertStatusMatches(web, "Declined routes: 10.3.1.0/24.*not running.*'fabric peer run'");
     }
 
+    /** Uses socat, because a JVM's CLI takes longer to start than the agent takes to listen. */
     @Order(6)
+    @Test
+    void servesRequestsAsSoonAsAgentReportsItsStart() {
+        web.restart();
+
+        String output = requestStateAs(ROOT);
+        assertTrue(output.contains("agentPorts"), output);
+    }
+
+    @Order(7)
     @Test
     void stoppedManagerNamesItsStartCommand() {
         manager.kill();
