@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramLogWriter;
 
 /**
  * Collects the measurements of a load test and writes them to a directory. The run's clock starts at construction.
@@ -28,8 +29,11 @@ public final class LoadTestReport {
 
     public static final String SUMMARY_FILE = "summary.json";
 
+    static final String PERCENTILE_TABLE_EXTENSION = ".hgrm";
+    static final String INTERVAL_LOG_EXTENSION = ".hlog";
+
     private static final int TICKS_PER_HALF_DISTANCE = 5;
-    private static final double MICROS_PER_MILLI = 1000.0;
+    private static final double NANOS_PER_MILLI = 1e6;
 
     private final String title;
     private final Instant startTime;
@@ -55,7 +59,7 @@ public final class LoadTestReport {
 
     /** Returns the latency histogram with the given name, creating it on first use. */
     public synchronized LatencySeries series(String name) {
-        return series.computeIfAbsent(name, LatencySeries::new);
+        return series.computeIfAbsent(name, key -> new LatencySeries(key, this::elapsed));
     }
 
     public void recordEvent(NodeTimelineEvent.EventType type, String node) {
@@ -84,7 +88,7 @@ public final class LoadTestReport {
     /** Adds the median of a series as a headline. The note continues with the other percentiles. */
     public void addHeadline(String name, LatencySeries latencies, String note) {
         Histogram histogram = latencies.histogram();
-        double median = (double) Percentile.P50.micros(histogram);
+        double median = (double) Percentile.P50.nanos(histogram);
         DisplayTimeUnit unit = DisplayTimeUnit.of(median);
         String others = Arrays.stream(Percentile.values())
                 .filter(percentile -> percentile != Percentile.P50 && percentile.isMeaningful(histogram))
@@ -92,7 +96,7 @@ public final class LoadTestReport {
                 .collect(Collectors.joining(", "));
         addHeadline(
                 name,
-                median / unit.micros(),
+                median / unit.nanos(),
                 unit.symbol(),
                 note + "; median of " + histogram.getTotalCount() + ", " + others);
     }
@@ -112,8 +116,8 @@ public final class LoadTestReport {
     }
 
     /**
-     * Writes the report files to a directory. These are {@value #SUMMARY_FILE}, {@value #HTML_FILE} and one {@code
-     * .hgrm} file per series (HdrHistogram's text format, in milliseconds).
+     * Writes the report files to a directory. These are {@value #SUMMARY_FILE}, {@value #HTML_FILE}, and two files
+     * per series in HdrHistogram's formats: a percentile table in milliseconds, and an interval log in nanoseconds.
      *
      * @return the path of the HTML report
      * @throws IOException if the directory cannot be created or written
@@ -123,7 +127,8 @@ public final class LoadTestReport {
         Files.createDirectories(directory);
         for (Map.Entry<String, String> file : snapshot.fileNames().entrySet()) {
             Histogram histogram = Objects.requireNonNull(snapshot.series().get(file.getKey()));
-            writeHistogram(directory.resolve(file.getValue()), histogram);
+            writePercentileTable(directory.resolve(file.getValue() + PERCENTILE_TABLE_EXTENSION), histogram);
+            writeIntervalLog(directory.resolve(file.getValue() + INTERVAL_LOG_EXTENSION), series(file.getKey()));
         }
         Files.writeString(
                 directory.resolve(SUMMARY_FILE),
@@ -131,9 +136,26 @@ public final class LoadTestReport {
         return Files.writeString(directory.resolve(HTML_FILE), HtmlReportRenderer.render(snapshot));
     }
 
-    private static void writeHistogram(Path file, Histogram histogram) throws IOException {
+    private static void writePercentileTable(Path file, Histogram histogram) throws IOException {
         try (PrintStream out = new PrintStream(file.toFile(), StandardCharsets.UTF_8)) {
-            histogram.outputPercentileDistribution(out, TICKS_PER_HALF_DISTANCE, MICROS_PER_MILLI);
+            histogram.outputPercentileDistribution(out, TICKS_PER_HALF_DISTANCE, NANOS_PER_MILLI);
+        }
+    }
+
+    /** Writes no tags, which HistogramLogProcessor cannot read by default, and a base time, which other readers need. */
+    private void writeIntervalLog(Path file, LatencySeries latencies) throws IOException {
+        try (PrintStream out = new PrintStream(file.toFile(), StandardCharsets.UTF_8)) {
+            var writer = new HistogramLogWriter(out);
+            writer.outputLogFormatVersion();
+            writer.outputStartTime(startTime.toEpochMilli());
+            writer.outputBaseTime(startTime.toEpochMilli());
+            writer.outputLegend();
+            latencies
+                    .intervals()
+                    .forEach((start, histogram) -> writer.outputIntervalHistogram(
+                            (double) start.toSeconds(),
+                            (double) start.plus(LatencySeries.INTERVAL).toSeconds(),
+                            histogram));
         }
     }
 

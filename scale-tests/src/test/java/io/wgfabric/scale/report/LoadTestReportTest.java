@@ -4,6 +4,7 @@ import static io.wgfabric.scale.report.LoadTestReport.HTML_FILE;
 import static io.wgfabric.scale.report.LoadTestReport.SUMMARY_FILE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,8 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,6 +24,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramLogReader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Document;
@@ -86,9 +91,49 @@ class LoadTestReportTest {
         assertEquals(990, latency.path("p99Millis").asDouble(), 1);
         assertEquals(999, latency.path("p999Millis").asDouble(), 1);
         assertEquals(1_000, latency.path("maxMillis").asDouble(), 1);
-        String histogram =
-                Files.readString(directory.resolve(latency.path("file").asString("")));
+        String histogram = Files.readString(
+                directory.resolve(latency.path("percentileTable").asString("")));
         assertTrue(histogram.contains("Total count    =         1000"), histogram);
+    }
+
+    @Test
+    void intervalLogsOfTwoRunsCanBeMerged() throws IOException {
+        Instant start = Instant.parse("2026-01-02T03:04:05Z");
+        var merged = new Histogram(3);
+        for (int millis : List.of(20, 3_000)) {
+            var report = new LoadTestReport("run", start);
+            report.series("join").record(Duration.ofMillis(millis));
+            report.write(directory);
+
+            String file =
+                    readSummary().path("latencies").path(0).path("intervalLog").asString();
+            try (var reader = new HistogramLogReader(directory.resolve(file).toFile())) {
+                var interval = (Histogram) reader.nextIntervalHistogram();
+                assertEquals(
+                        0, (interval.getStartTimeStamp() - start.toEpochMilli()) % LatencySeries.INTERVAL.toMillis());
+                assertEquals(start.getEpochSecond(), reader.getStartTimeSec(), 0);
+                merged.add(interval);
+                assertNull(reader.nextIntervalHistogram());
+            }
+        }
+
+        assertEquals(2, merged.getTotalCount());
+        assertEquals(20e6, (double) merged.getMinValue(), 20e3);
+        assertEquals(3e9, (double) merged.getMaxValue(), 3e6);
+    }
+
+    @Test
+    void recordsEachLatencyInTheIntervalInWhichItEnds() {
+        var seconds = new ArrayDeque<>(List.of(0, 9, 35));
+        var series = new LatencySeries("join", () -> Duration.ofSeconds(seconds.remove()));
+        IntStream.range(0, 3).forEach(i -> series.record(Duration.ofMillis(1)));
+
+        assertEquals(
+                List.of("0 s: 2", "30 s: 1"),
+                series.intervals().entrySet().stream()
+                        .map(entry -> entry.getKey().toSeconds() + " s: "
+                                + entry.getValue().getTotalCount())
+                        .toList());
     }
 
     /** Replaces "1.00 s" with "1 s". The histogram's third significant digit may be off by one. */
@@ -156,7 +201,9 @@ class LoadTestReportTest {
             Set<String> names = files.filter(Files::isRegularFile)
                     .map(file -> directory.relativize(file).toString())
                     .collect(Collectors.toCollection(TreeSet::new));
-            Set<String> expected = Set.of("a-b.hgrm", "a-b-2.hgrm", "a.hgrm", "series.hgrm", HTML_FILE, SUMMARY_FILE);
+            Set<String> expected = new TreeSet<>(Set.of(HTML_FILE, SUMMARY_FILE));
+            List.of("a-b", "a-b-2", "a", "series")
+                    .forEach(name -> expected.addAll(Set.of(name + ".hgrm", name + ".hlog")));
             assertEquals(expected, names);
         }
     }

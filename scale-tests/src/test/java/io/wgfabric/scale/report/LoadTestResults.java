@@ -31,7 +31,7 @@ record LoadTestResults(
         entries = List.copyOf(entries);
     }
 
-    /** Returns a unique, safe file name for each latency histogram. */
+    /** Returns a unique, safe file name for each latency series, without an extension. */
     Map<String, String> fileNames() {
         Map<String, String> names = new LinkedHashMap<>();
         Set<String> usedNames = new HashSet<>();
@@ -39,9 +39,9 @@ record LoadTestResults(
             String sanitized = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
             String stem = sanitized.replaceAll("^-|-$", "");
             String base = stem.isEmpty() ? "series" : stem;
-            String file = base + ".hgrm";
+            String file = base;
             for (int suffix = 2; !usedNames.add(file); suffix++) {
-                file = base + "-" + suffix + ".hgrm";
+                file = base + "-" + suffix;
             }
             names.put(name, file);
         }

@@ -4,9 +4,6 @@ import java.util.Locale;
 
 /** Formats numbers and durations for display, with three significant digits and a suitable unit. */
 final class NumberFormats {
-    private static final double MICROS_PER_MILLI = 1e3;
-    private static final double MICROS_PER_SECOND = 1e6;
-
     /** The smallest value that is displayed as 100 after rounding to three significant digits. */
     private static final double ROUNDS_TO_HUNDRED = 99.95;
 
@@ -14,39 +11,39 @@ final class NumberFormats {
 
     /** The time unit in which a value or a whole axis is displayed. */
     enum DisplayTimeUnit {
-        MICROS("µs", 1),
-        MILLIS("ms", MICROS_PER_MILLI),
-        SECONDS("s", MICROS_PER_SECOND);
+        MICROS("µs", 1e3),
+        MILLIS("ms", 1e6),
+        SECONDS("s", 1e9);
 
         private final String symbol;
-        private final double micros;
+        private final double nanos;
 
-        DisplayTimeUnit(String symbol, double micros) {
+        DisplayTimeUnit(String symbol, double nanos) {
             this.symbol = symbol;
-            this.micros = micros;
+            this.nanos = nanos;
         }
 
-        static DisplayTimeUnit of(double micros) {
-            if (micros < MICROS_PER_MILLI) {
+        static DisplayTimeUnit of(double nanos) {
+            if (nanos < MILLIS.nanos) {
                 return MICROS;
             }
-            return micros < MICROS_PER_SECOND ? MILLIS : SECONDS;
+            return nanos < SECONDS.nanos ? MILLIS : SECONDS;
         }
 
         String symbol() {
             return symbol;
         }
 
-        double micros() {
-            return micros;
+        double nanos() {
+            return nanos;
         }
     }
 
     private NumberFormats() {}
 
-    static String formatMicros(double micros) {
-        DisplayTimeUnit unit = DisplayTimeUnit.of(micros);
-        return format(micros / unit.micros()) + " " + unit.symbol();
+    static String formatNanos(double nanos) {
+        DisplayTimeUnit unit = DisplayTimeUnit.of(nanos);
+        return format(nanos / unit.nanos()) + " " + unit.symbol();
     }
 
     /** Formats a number for a report, such as {@code 1.23}, {@code 12.3} or {@code 1,234}. */
@@ -60,6 +57,6 @@ final class NumberFormats {
 
     /** Rounds to three decimal places. Further digits of a timing measurement are noise. */
     static double roundToThousandths(double value) {
-        return Math.rint(value * MICROS_PER_MILLI) / MICROS_PER_MILLI;
+        return Math.rint(value * 1e3) / 1e3;
     }
 }

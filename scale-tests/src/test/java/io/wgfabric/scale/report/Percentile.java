@@ -28,12 +28,12 @@ enum Percentile {
         return histogram.getTotalCount() >= minSamples;
     }
 
-    long micros(Histogram histogram) {
+    long nanos(Histogram histogram) {
         return histogram.getValueAtPercentile(rank);
     }
 
     /** Returns the value with its unit, or a dash if there are too few samples. */
     String format(Histogram histogram) {
-        return isMeaningful(histogram) ? NumberFormats.formatMicros((double) micros(histogram)) : "–";
+        return isMeaningful(histogram) ? NumberFormats.formatNanos((double) nanos(histogram)) : "–";
     }
 }

@@ -26,9 +26,9 @@ final class PercentilePlot {
     private PercentilePlot() {}
 
     static String render(String name, Histogram histogram) {
-        double maxMicros = (double) histogram.getMaxValue();
-        NumberFormats.DisplayTimeUnit unit = NumberFormats.DisplayTimeUnit.of(maxMicros);
-        PlotAxis axis = PlotAxis.covering(maxMicros / unit.micros(), MAX_Y_TICKS);
+        double maxNanos = (double) histogram.getMaxValue();
+        NumberFormats.DisplayTimeUnit unit = NumberFormats.DisplayTimeUnit.of(maxNanos);
+        PlotAxis axis = PlotAxis.covering(maxNanos / unit.nanos(), MAX_Y_TICKS);
         double maxNines = Math.max(1, Math.log10(Math.max(1.0, (double) histogram.getTotalCount())));
         HtmlBuilder out = PlotArea.openSvg(WIDTH, HEIGHT, "latency of " + name + " by percentile");
         PLOT_AREA.drawYAxis(out, axis);
@@ -68,7 +68,7 @@ final class PercentilePlot {
             double percentile = value.getPercentileLevelIteratedTo();
             position = percentile >= MAX_PERCENTILE ? maxNines : Math.min(maxNines, nines(percentile));
             double x = PLOT_AREA.x(position / maxNines);
-            double y = PLOT_AREA.y(axis.fractionOf((double) value.getValueIteratedTo() / unit.micros()));
+            double y = PLOT_AREA.y(axis.fractionOf((double) value.getValueIteratedTo() / unit.nanos()));
             path.append(path.isEmpty() ? "M" : "L").append(formatCoordinate(x) + " " + formatCoordinate(y));
         }
         String right = formatCoordinate(PLOT_AREA.x(position / maxNines));
@@ -91,11 +91,11 @@ final class PercentilePlot {
                 continue;
             }
             usedPositions.add(x);
-            double micros = (double) histogram.getValueAtPercentile(percentile);
-            double y = PLOT_AREA.y(axis.fractionOf(micros / unit.micros()));
+            double nanos = (double) histogram.getValueAtPercentile(percentile);
+            double y = PLOT_AREA.y(axis.fractionOf(nanos / unit.nanos()));
             out.emptyElement("circle", "class", "dot", "cx", x, "cy", y, "r", 4.0);
             double labelX = percentile == MAX_PERCENTILE ? x : x + LABEL_OFFSET;
-            String label = NumberFormats.formatMicros(micros);
+            String label = NumberFormats.formatNanos(nanos);
             out.textElement("text", label, "class", "value end", "x", labelX, "y", y - LABEL_OFFSET);
         }
     }

@@ -24,7 +24,12 @@ record ReportSummary(
         List<ReachabilitySummary> reachability,
         List<SummaryEntry> entries) {
 
-    /** The percentiles of one latency histogram. {@code file} names the file that holds the full histogram. */
+    /**
+     * The percentiles of one latency series.
+     *
+     * @param percentileTable the name of the file with all percentiles, for plotting
+     * @param intervalLog the name of the file with the histograms, for merging and comparing runs
+     */
     record LatencySummary(
             String name,
             long count,
@@ -33,7 +38,8 @@ record ReportSummary(
             double p99Millis,
             double p999Millis,
             double maxMillis,
-            String file) {}
+            String percentileTable,
+            String intervalLog) {}
 
     /**
      * Statistics for one startup milestone, such as joining. They give the number of nodes that reached it, and the
@@ -89,13 +95,14 @@ record ReportSummary(
                     percentileMillis(histogram, 99),
                     percentileMillis(histogram, 99.9),
                     percentileMillis(histogram, 100),
-                    file));
+                    file + LoadTestReport.PERCENTILE_TABLE_EXTENSION,
+                    file + LoadTestReport.INTERVAL_LOG_EXTENSION));
         });
         return latencies;
     }
 
     private static double percentileMillis(Histogram histogram, double percentile) {
-        return histogram.getValueAtPercentile(percentile) / 1e3;
+        return roundToThousandths(histogram.getValueAtPercentile(percentile) / 1e6);
     }
 
     private static List<MilestoneSummary> steps(LoadTestResults report) {
