@@ -73,7 +73,6 @@ final class ChaosHistoryRecorder {
     final LongAdder reads = new LongAdder();
     final LongAdder staleReads = new LongAdder();
     final LongAdder replays = new LongAdder();
-    final LongAdder internalErrors = new LongAdder();
     final LongAdder resolved = new LongAdder();
     final LongAdder indeterminate = new LongAdder();
     private final AtomicLong highestRevision = new AtomicLong();

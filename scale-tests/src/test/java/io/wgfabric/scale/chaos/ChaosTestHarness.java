@@ -183,7 +183,6 @@ final class ChaosTestHarness implements AutoCloseable {
         operations.put("unconfirmedReads", recorder.staleReads.sum());
         operations.put("admittedWorkloads", recorder.admittedWorkloads.size());
         operations.put("refusedWorkloadJoins", recorder.refusedWorkloadJoins.sum());
-        operations.put("internalErrors", recorder.internalErrors.sum());
         operations.put("auditEntries", auditChecker.entryCount());
         summary.put("operations", operations);
         summary.put("longestOutageSeconds", outages.longestSeconds());

@@ -67,8 +67,8 @@ final class RetryingApiClient {
         }
         if (response.status() >= 500) {
             if (response.status() != 503) {
-                recorder.internalErrors.increment();
-                System.out.println("Internal server error: " + response.status() + " " + response.body());
+                recorder.recordViolation(
+                        "a fault must cause status 503, not " + response.status() + " " + response.body());
             }
             return new IndeterminateOutcome();
         }

@@ -265,8 +265,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
     }
 
     private RestResponse reject(RestRequest request, Throwable failure, ProblemDetails problem) {
-        if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
-            LOGGER.log(Level.ERROR, "Failed to handle " + request, ProblemDetails.unwrap(failure));
+        Throwable cause = ProblemDetails.unwrap(failure);
+        if (problem.slug().equals(ProblemType.INTERNAL.slug()) || ProblemDetails.isHostFailure(cause)) {
+            LOGGER.log(Level.ERROR, "Failed to handle " + request, cause);
         }
         return reject(problem.withManagerNames(context.fabric().view()));
     }

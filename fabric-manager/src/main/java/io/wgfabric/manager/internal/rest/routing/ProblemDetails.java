@@ -25,12 +25,15 @@ import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.codec.Json;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -133,7 +136,21 @@ public record ProblemDetails(
         if (cause instanceof TimeoutException) {
             return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers; retry with the same Idempotency-Key");
         }
+        if (isHostFailure(cause)) {
+            // The failure may have come after the commit. A 503 makes the client try another manager.
+            return of(
+                    503,
+                    OUTCOME_UNKNOWN,
+                    "this manager is stopping or cannot use its disk; retry with the same Idempotency-Key");
+        }
         return internalError();
+    }
+
+    /** Returns whether a failure is due to the state of this manager's disk or process, not to a programming error. */
+    public static boolean isHostFailure(Throwable cause) {
+        return cause instanceof IOException
+                || cause instanceof UncheckedIOException
+                || cause instanceof RejectedExecutionException;
     }
 
     private static ProblemDetails of(ReplicatedLogException logException) {
