@@ -3,10 +3,12 @@ package io.wgfabric.scale.docs;
 import static java.util.stream.Collectors.joining;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,9 +31,11 @@ final class CliReferenceGenerator {
     static Map<String, String> pages(CommandSpec root) {
         Map<String, String> pages = new TreeMap<>(Map.of("README.md", index(root)));
         for (CommandSpec command : subcommands(root)) {
+            List<String> common = commonOptionRows(command);
             pages.put(
                     command.name() + ".md",
-                    section(command, "#")
+                    section(command, "#", common)
+                            + (common.isEmpty() ? "" : "\n## Common options\n" + table("Option", common.stream()))
                             + "\nSee the [CLI reference](README.md) for the global options and the exit status.\n");
         }
         return pages;
@@ -62,7 +66,34 @@ final class CliReferenceGenerator {
                 + codeBlock(examples(root));
     }
 
-    private static String section(CommandSpec command, String level) {
+    /** Returns the table rows of the options that are the same in three or more commands of a page. */
+    private static List<String> commonOptionRows(CommandSpec page) {
+        List<String> rows = optionRows(page).toList();
+        return rows.stream()
+                .distinct()
+                .filter(row -> Collections.frequency(rows, row) >= 3)
+                .toList();
+    }
+
+    private static Stream<String> optionRows(CommandSpec command) {
+        return Stream.concat(
+                ownOptions(command).stream().map(CliReferenceGenerator::argumentRow),
+                subcommands(command).stream().flatMap(CliReferenceGenerator::optionRows));
+    }
+
+    private static String options(CommandSpec command, List<String> commonRows) {
+        Predicate<OptionSpec> isCommon = option -> commonRows.contains(argumentRow(option));
+        List<OptionSpec> options = ownOptions(command);
+        String common = options.stream()
+                .filter(isCommon)
+                .map(option -> code(option.longestName()))
+                .collect(joining(", "));
+        return argumentTable(
+                        "Option", options.stream().filter(isCommon.negate()).toList())
+                + (common.isEmpty() ? "" : "\n[Common options](#common-options): " + common + "\n");
+    }
+
+    private static String section(CommandSpec command, String level, List<String> commonRows) {
         StringBuilder out = new StringBuilder(level + " " + command.qualifiedName() + "\n\n");
         out.append(prose(command.usageMessage().description())).append('\n');
         out.append("\nUsage: " + code(synopsis(command)) + "\n");
@@ -71,7 +102,7 @@ final class CliReferenceGenerator {
         }
         out.append(commandTable(command));
         out.append(argumentTable("Argument", command.positionalParameters()));
-        out.append(argumentTable("Option", ownOptions(command)));
+        out.append(options(command, commonRows));
         for (ArgGroupSpec group : command.argGroups()) {
             if (group.exclusive()) {
                 out.append(group.multiplicity().min() > 0 ? "\nSpecify exactly one of " : "\nSpecify at most one of ");
@@ -79,7 +110,7 @@ final class CliReferenceGenerator {
             }
         }
         out.append("\nExamples:\n").append(codeBlock(examples(command)));
-        subcommands(command).forEach(child -> out.append('\n').append(section(child, level + "#")));
+        subcommands(command).forEach(child -> out.append('\n').append(section(child, level + "#", commonRows)));
         return out.toString();
     }
 
@@ -136,10 +167,12 @@ final class CliReferenceGenerator {
     private static String argumentTable(String heading, List<? extends ArgSpec> arguments) {
         return table(
                 heading,
-                arguments.stream().filter(argument -> !argument.hidden()).map(argument -> {
-                    String notes = argument.isOption() && isRequired(argument) ? " Required." : "";
-                    return row(code(label(argument)), prose(argument.description()) + notes);
-                }));
+                arguments.stream().filter(argument -> !argument.hidden()).map(CliReferenceGenerator::argumentRow));
+    }
+
+    private static String argumentRow(ArgSpec argument) {
+        String notes = argument.isOption() && isRequired(argument) ? " Required." : "";
+        return row(code(label(argument)), prose(argument.description()) + notes);
     }
 
     private static String label(ArgSpec argument) {
