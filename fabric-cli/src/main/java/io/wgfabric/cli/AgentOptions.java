@@ -141,15 +141,16 @@ final class AgentOptions {
         if (rejoins != null) {
             agent.setReplaceable();
         }
-        Optional<String> removal = agent.awaitRemoval();
+        boolean isRemoved = agent.awaitRemoval().isPresent();
         boolean joinsAgain = rejoins != null && rejoins.test(agent);
         if (joinsAgain) {
             Runtime.getRuntime().removeShutdownHook(hook);
             shutdown.close();
-            out.println("This node was removed while it was offline. Joining again.");
-        } else {
-            removal.ifPresent(reason ->
-                    out.println("This node is no longer a cluster member: " + reason + ". Its tunnel is down."));
+            out.println("Joining again.");
+        } else if (isRemoved) {
+            // The agent has logged the reason.
+            out.println(
+                    "The tunnel is down. To join again, run 'fabric peer join' with --token, --login or --id-token-file.");
         }
         out.flush();
         return joinsAgain;

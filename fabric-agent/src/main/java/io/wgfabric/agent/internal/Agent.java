@@ -378,7 +378,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         }
         String reason = receiver.removalReason();
         if (reason != null && !closed) {
-            LOGGER.log(Level.WARNING, "Node was removed from the cluster; deleting its interfaces: {0}", reason);
+            LOGGER.log(Level.WARNING, "This node was removed: {0}", reason);
             if (receiver.mayRejoin()) {
                 prepareRejoin();
             }

@@ -85,7 +85,7 @@ public enum MessageCode {
     USER_REMOVED("user %s: items removed: %s, quarantined: %s, kept: %s"),
     REFRESH_TOKEN_INVALID("the identity provider's refresh token is too long"),
 
-    REMOVED_BY_OWNER("removed by its owner"),
+    REMOVED_BY_OWNER("its owner requested it"),
     OWNER_REMOVED("its owner %s was removed"),
     CREATOR_REMOVED("user %s, who admitted it, was removed"),
     OWNER_CONFIRMED("its owner was confirmed"),
@@ -238,7 +238,7 @@ public enum MessageCode {
     RECOVERY_EPOCH_INVALID(
             "cannot recover the cluster from epoch %s to %s: a recovery must increase the epoch by 1 to %s"),
     RECOVERY_NEEDS_ACTIVE_MANAGER("node %s is not an active manager; run the recovery on an active manager"),
-    REMOVED_BY_RECOVERY("this manager was removed during disaster recovery of the cluster: %s"),
+    REMOVED_BY_RECOVERY("the cluster was recovered without this manager: %s"),
     CLUSTER_RECOVERED("epoch %s, removed managers %s: %s"),
     TIME_UNKNOWN("cannot reset the cluster time until the managers have compared their clocks; retry shortly"),
     SUFFIX_RELEASED_EARLY("; nodes released from quarantine too early: %s"),
@@ -298,10 +298,9 @@ public enum MessageCode {
     NODE_NEEDS_IPV6("node %s has no IPv4 address; enable IPv6 on its host"),
     USABLE_ADDRESSES_CHANGED("usable addresses %s"),
     LAST_MANAGER_REMOVAL("the last manager cannot be removed; add another one first"),
-    LEFT("left"),
-    REMOVED("removed"),
+    LEFT("it left the cluster"),
+    REMOVED("no reason was given"),
     EXPIRED("expired"),
-    /** The agent of a workload recognizes the first three words, and joins again. */
     EPHEMERAL_NODE_OFFLINE("ephemeral node offline for %s s"),
     EPHEMERAL_NODE_REPLACED("ephemeral node replaced by a new node"),
     MANAGER_REPLACED("replaced by a new manager after losing its data directory"),

@@ -438,7 +438,9 @@ class NetmapStreamResourceTest {
         }
         TestResponse response = manager.clientFor(peer).send("GET", "/v1/netmap");
         assertProblem("node-removed", response);
-        assertTrue(response.body().contains(": removed: "), response::body);
+        String detail = response.json().path("detail").asString();
+        assertEquals("node watching is removed: test", detail);
+        assertEquals("test", NetmapStreamClient.exclusionReason(detail));
         assertEquals(revision(), response.json().path("revision").asLong());
     }
 

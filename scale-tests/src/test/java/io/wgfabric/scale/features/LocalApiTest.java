@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -97,7 +99,43 @@ final class LocalApiTest extends NamespaceTestBase {
         assertTrue(output.contains("agentPorts"), output);
     }
 
+    /** The agent cannot take its lock, which must not keep the tunnel down after a reboot. */
     @Order(7)
+    @Test
+    void agentStartsOnReadOnlyDisk() {
+        web.kill();
+        web.runChecked("ip", "link", "delete", NodeDriver.INTERFACE);
+        String directory = web.local().dataDirectory().toString();
+        web.host().setWrapper(List.of("sh", "-c", "mount --bind -o ro \"$0\" \"$0\" && exec \"$@\"", directory));
+        try {
+            web.restart();
+
+            Await.until("web to reach the manager", () -> web.reaches(manager.v4()));
+            String output = web.machine().output();
+            assertTrue(output.contains("Cannot check whether another agent runs this node"), output);
+        } finally {
+            web.kill();
+            web.host().setWrapper(List.of());
+        }
+    }
+
+    @Order(8)
+    @Test
+    void agentExplainsItsRemovalOnce() {
+        manager.runCli("node", "remove", "web", "--reason", "decommissioned", "--yes");
+
+        web.relaunch();
+        web.machine().awaitExit();
+
+        List<String> lines = web.tailOutput(20);
+        List<String> reasons =
+                lines.stream().filter(line -> line.contains("decommissioned")).toList();
+        assertEquals(1, reasons.size(), lines::toString);
+        assertTrue(reasons.get(0).endsWith("This node was removed: decommissioned"), lines::toString);
+        assertTrue(lines.get(lines.size() - 1).contains("--token, --login or --id-token-file"), lines::toString);
+    }
+
+    @Order(9)
     @Test
     void stoppedManagerNamesItsStartCommand() {
         manager.kill();

@@ -23,6 +23,9 @@ public record RemovedNode(
         Message reason,
         Actor by,
         @Nullable NodeId successor) {
+    /** The cause to report for a node whose record has been evicted. */
+    public static final String UNKNOWN_CAUSE = "the reason is no longer on record";
+
     public RemovedNode {
         Objects.requireNonNull(node);
         Objects.requireNonNull(removed);

@@ -5,6 +5,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.StateReplica;
@@ -384,7 +385,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
             String reason = node.map(n -> n.state().text() + ": " + UserMessages.describeExclusion(n))
                     .or(() -> view.removedNode(stream.node())
                             .map(removed -> (removed.hasTimedOut() ? "timed-out: " : "removed: ") + removed.cause()))
-                    .orElse("removed: no longer a cluster member");
+                    .orElse("removed: " + RemovedNode.UNKNOWN_CAUSE);
             stream.finish(
                     encode(new NodeExcludedMessage(reason, view.stateVersion().epoch(), view.revision())));
         }

@@ -126,9 +126,9 @@ public enum AccessRequirement {
                     tombstone != null && tombstone.hasTimedOut()
                             ? ProblemType.NODE_TIMED_OUT
                             : ProblemType.NODE_REMOVED,
-                    "node " + removed.node() + " is no longer a member of this cluster"
-                            + (tombstone == null ? "" : ": removed: " + tombstone.cause())
-                            + "; join again with a new token");
+                    tombstone == null
+                            ? "node " + removed.node() + " is removed: " + RemovedNode.UNKNOWN_CAUSE
+                            : "node " + tombstone.node().name() + " is removed: " + tombstone.cause());
         }
         if (caller instanceof Member member && member.node().isPending()) {
             return ProblemDetails.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
