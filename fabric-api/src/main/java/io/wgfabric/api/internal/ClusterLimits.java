@@ -77,6 +77,8 @@ public final class ClusterLimits {
     public static final Duration MAX_KEY_ROTATION_INTERVAL = Duration.ofDays(3660);
     /** The maximum number of operator credentials (API accounts) in a cluster. */
     public static final int MAX_OPERATORS = 1_000;
+    /** The maximum number of revoked operator credentials that are remembered. The oldest are evicted. */
+    public static final int MAX_REVOKED_OPERATORS = 1_000;
 
     /** The maximum number of PSKs that a node can fetch at once. It is chosen to fit the request size limit. */
     public static final int MAX_PSKS_PER_REQUEST = 256;

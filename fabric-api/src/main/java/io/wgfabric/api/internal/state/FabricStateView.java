@@ -1,5 +1,6 @@
 package io.wgfabric.api.internal.state;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
@@ -152,6 +153,20 @@ public interface FabricStateView {
     SigningKeyVersions signingKeyGenerations(SigningKeyType key);
 
     Optional<Operator> operator(OperatorId id);
+
+    /** Returns a credential that was revoked. Only the last {@code ClusterLimits.MAX_REVOKED_OPERATORS} are retained. */
+    Optional<Operator> revokedOperator(OperatorId id);
+
+    /** Returns the name of the node, operator credential or user with an ID, even if it was removed recently. */
+    Optional<String> nameOf(String id);
+
+    /** Returns the name of an actor for display, or its ID if no name is known. */
+    default String displayName(Actor actor) {
+        // An application chooses its own ID, so that ID must not resolve to the name of a credential or node.
+        return actor.kind() == Actor.Kind.APPLICATION || actor.user() != null
+                ? actor.label()
+                : nameOf(actor.id()).orElse(actor.id());
+    }
 
     /** Returns all API credentials (operators), ordered by ID. */
     Collection<Operator> operators();

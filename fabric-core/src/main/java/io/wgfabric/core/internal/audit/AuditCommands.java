@@ -3,12 +3,14 @@ package io.wgfabric.core.internal.audit;
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.PermissionChecker;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The commands for the audit log. */
 public final class AuditCommands {
@@ -23,11 +25,21 @@ public final class AuditCommands {
      * @param subject what was requested
      * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
      *     the log
+     * @param caller the identity that the sender has proved, which becomes the entry's actor; null if it proved none
      */
-    public record RecordRejection(String subject, ProblemType reason, int count) implements Command {
+    public record RecordRejection(
+            String subject,
+            ProblemType reason,
+            int count,
+            @Nullable Actor caller) implements Command {
         public RecordRejection {
             Objects.requireNonNull(subject);
             Objects.requireNonNull(reason);
+        }
+
+        /** Counts the requests of unknown senders. */
+        public RecordRejection(String subject, ProblemType reason, int count) {
+            this(subject, reason, count, null);
         }
     }
 }

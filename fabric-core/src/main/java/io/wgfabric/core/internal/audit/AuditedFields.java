@@ -73,13 +73,6 @@ public final class AuditedFields {
         }
     }
 
-    static Optional<String> name(FabricState state, String id) {
-        return node(state, id)
-                .map(node -> node.name().text())
-                .or(() -> operator(state, id).map(Operator::name))
-                .or(() -> user(state, id).map(User::name));
-    }
-
     /**
      * Returns whether a field is exempt from the size limit of an entry. One command can change many of these, and they
      * have no other history. The limits on DNS records and join rules bound them.

@@ -13,10 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts requests that were rejected before reaching the Raft log, and summarizes them in the audit log. It
- * periodically writes one entry per source, subject and reason. Thread-safe.
+ * periodically writes one entry per caller, source, subject and reason. Thread-safe.
  *
  * <p>A flood of rejections cannot evict other audit entries. Excess sources are counted anonymously, and writes are
  * limited to a burst of {@value #BURST} entries, then one per five minutes. Counts accumulate until they can be
@@ -47,9 +48,13 @@ public final class RejectedRequestAuditor {
      */
     public static final int MAX_AUDITED_PER_TOKEN = 256;
 
-    private record CounterKey(String subject, ProblemType reason, String source) {}
+    private record CounterKey(
+            String subject,
+            ProblemType reason,
+            String source,
+            @Nullable Actor caller) {}
 
-    private static final CounterKey OVERFLOW = new CounterKey("others", ProblemType.NOT_ALLOWED, "");
+    private static final CounterKey OVERFLOW = new CounterKey("others", ProblemType.NOT_ALLOWED, "", null);
 
     private final LongSupplier nanoTime;
     private final Map<CounterKey, Integer> counts = new LinkedHashMap<>();
@@ -75,7 +80,15 @@ public final class RejectedRequestAuditor {
 
     /** Counts a rejected request. The subject names the operation and must be a fixed keyword, never client input. */
     public synchronized void record(String subject, ProblemType reason, String remoteAddress) {
-        increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
+        increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress), null), 1);
+    }
+
+    /** Like {@link #record(String, ProblemType, String)}, for a caller that has proved its identity. */
+    public synchronized void record(String subject, ProblemType reason, Actor caller) {
+        String source = ClientIpNormalizer.normalize(caller.remoteAddress());
+        increment(
+                new CounterKey(subject, reason, source, new Actor(caller.kind(), caller.id(), source, caller.user())),
+                1);
     }
 
     /** Returns whether a rejected join should get its own audit entry. Each token has a limit on such entries. */
@@ -96,7 +109,7 @@ public final class RejectedRequestAuditor {
     private void increment(CounterKey key, int amount) {
         CounterKey effectiveKey = key;
         if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_SOURCES) {
-            effectiveKey = new CounterKey(key.subject(), key.reason(), "");
+            effectiveKey = new CounterKey(key.subject(), key.reason(), "", null);
         }
         if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_KEYS) {
             effectiveKey = OVERFLOW;
@@ -112,7 +125,7 @@ public final class RejectedRequestAuditor {
             fabric.submit(
                             new Actor(Actor.Kind.SYSTEM, manager, key.source()),
                             new RequestId("rejections:" + UUID.randomUUID()),
-                            new RecordRejection(key.subject(), key.reason(), count))
+                            new RecordRejection(key.subject(), key.reason(), count, key.caller()))
                     .whenComplete((outcome, failure) -> {
                         if (failure != null) {
                             requeue(key, count);

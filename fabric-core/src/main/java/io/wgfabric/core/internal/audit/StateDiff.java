@@ -59,9 +59,7 @@ public final class StateDiff {
 
     /** Returns the name of a node, credential or user after the command, or its last name if it was deleted. */
     public @Nullable String name(String id) {
-        return AuditedFields.name(after, id)
-                .or(() -> AuditedFields.name(before, id))
-                .orElse(null);
+        return after.nameOf(id).or(() -> before.nameOf(id)).orElse(null);
     }
 
     /** An application chooses its own ID, so that ID must not resolve to the name of a credential or node. */

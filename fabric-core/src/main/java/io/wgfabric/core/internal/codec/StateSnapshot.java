@@ -34,12 +34,14 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePVector;
 
 /**
  * The serialized form of the state. Lists are sorted by key, and derivable data is omitted.
  *
  * @param uptime see {@link FabricState#uptime}
  * @param removedNodes oldest first
+ * @param revokedOperators oldest first
  */
 record StateSnapshot(
         Revision revision,
@@ -64,10 +66,12 @@ record StateSnapshot(
         List<User> users,
         List<StoredJoinRule> joinRules,
         List<TagGrant> tagGrants,
-        @AbsentIfEmpty List<Tenant> tenants) {
+        @AbsentIfEmpty List<Tenant> tenants,
+        @AbsentIfEmpty List<Operator> revokedOperators) {
 
     StateSnapshot {
         tenants = tenants == null ? List.of() : tenants;
+        revokedOperators = revokedOperators == null ? List.of() : revokedOperators;
     }
 
     record CompletedRequest(IdempotencyTable.RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
@@ -133,7 +137,8 @@ record StateSnapshot(
                 List.copyOf(state.access().users().values()),
                 state.access().joinRules(),
                 state.access().tagGrants(),
-                List.copyOf(state.tenants().values()));
+                List.copyOf(state.tenants().values()),
+                List.copyOf(state.removed().operators()));
     }
 
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
@@ -165,7 +170,8 @@ record StateSnapshot(
                         removedManagers.stream()
                                 .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
                         TombstoneTable.of(removedNodes),
-                        formerNames.stream().collect(TreePMap.toTreePMap(FormerName::name, FormerName::since))),
+                        formerNames.stream().collect(TreePMap.toTreePMap(FormerName::name, FormerName::since)),
+                        TreePVector.from(revokedOperators)),
                 tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
                 addressBook(leases),
                 requestTable(),

@@ -42,7 +42,8 @@ public final class OperatorCredentialHandler {
                     MessageCode.OPERATOR_NAME_INVALID,
                     ClusterLimits.MAX_TAG_LENGTH);
         }
-        if (tx.operators.containsKey(operator.id())) {
+        if (tx.operators.containsKey(operator.id())
+                || tx.original.findRevoked(operator.id()).isPresent()) {
             return rejected(operator.id(), ProblemType.OPERATOR_EXISTS, MessageCode.OPERATOR_ID_TAKEN);
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
@@ -160,12 +161,7 @@ public final class OperatorCredentialHandler {
         if (tx.access.isPermanentAdmin(operator) && admins == 1) {
             return rejected(operator.id(), ProblemType.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
         }
-        delete(tx, operator.id());
+        tx.revokeOperator(operator.id());
         return accepted(operator.id());
-    }
-
-    static void delete(StateTransaction tx, OperatorId id) {
-        tx.operators = tx.operators.minus(id);
-        tx.events.add(new Event.OperatorRevoked(id));
     }
 }

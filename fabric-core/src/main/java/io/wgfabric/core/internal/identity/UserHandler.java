@@ -240,7 +240,7 @@ public final class UserHandler {
                 }
             }
             case TOKEN -> TokenHandler.markRevoked(tx, Objects.requireNonNull(tx.tokens.get(new TokenId(item.id()))));
-            case CREDENTIAL -> OperatorCredentialHandler.delete(tx, new OperatorId(item.id()));
+            case CREDENTIAL -> tx.revokeOperator(new OperatorId(item.id()));
             case JOIN_RULE ->
                 tx.access = tx.access.withJoinRules(tx.access.joinRules().stream()
                         .filter(stored -> !stored.rule().name().equals(item.id()))

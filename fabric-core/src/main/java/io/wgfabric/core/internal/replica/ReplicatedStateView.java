@@ -193,6 +193,16 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
     }
 
     @Override
+    public Optional<Operator> revokedOperator(OperatorId id) {
+        return state.findRevoked(id);
+    }
+
+    @Override
+    public Optional<String> nameOf(String id) {
+        return state.nameOf(id);
+    }
+
+    @Override
     public Collection<Operator> operators() {
         return state.operators().values();
     }

@@ -166,8 +166,7 @@ public final class CoreServices implements AutoCloseable {
     public void setAuthorizer(Authorizer authorizer) {
         fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
-                String from = attempt.actor().remoteAddress();
-                rejections.record(attempt.action(), ProblemType.NOT_ALLOWED, from);
+                rejections.record(attempt.action(), ProblemType.NOT_ALLOWED, attempt.actor());
             }
             return allowed;
         }));

@@ -10,11 +10,13 @@ import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.identity.AccessTable;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePVector;
 
 /**
  * The complete replicated state at one revision. Immutable and structurally shared, so it can be published by assigning
@@ -58,13 +61,17 @@ public record FabricState(
             TreePMap<SigningKeyType, SigningKeyVersions> signing) {}
 
     /**
-     * The history of nodes removed from the cluster. Removed managers are never readmitted. Recently removed nodes are
+     * The history of what was removed from the cluster. Removed managers are never readmitted. Recently removed nodes are
      * kept for display.
      *
      * @param names the names that an operator had assigned to nodes that have since been removed or renamed
+     * @param operators the revoked credentials, oldest first. They grant nothing, but identify a caller that still uses one
      */
     public record RemovalHistory(
-            TreePMap<NodeId, Revision> managers, TombstoneTable nodes, TreePMap<NodeName, Revision> names) {}
+            TreePMap<NodeId, Revision> managers,
+            TombstoneTable nodes,
+            TreePMap<NodeName, Revision> names,
+            TreePVector<Operator> operators) {}
 
     public static FabricState empty() {
         return new FabricState(
@@ -74,7 +81,7 @@ public record FabricState(
                 new Keyring(TreePMap.empty(), TreePMap.empty(), SealingKeyState.INITIAL, TreePMap.empty()),
                 TreePMap.empty(),
                 NodeTable.of(List.of()),
-                new RemovalHistory(TreePMap.empty(), TombstoneTable.empty(), TreePMap.empty()),
+                new RemovalHistory(TreePMap.empty(), TombstoneTable.empty(), TreePMap.empty(), TreePVector.empty()),
                 TreePMap.empty(),
                 AddressAllocator.empty(),
                 IdempotencyTable.empty(),
@@ -116,6 +123,29 @@ public record FabricState(
 
     public Optional<Node> find(Address address) {
         return Optional.ofNullable(addresses.leases().get(address)).map(nodes()::get);
+    }
+
+    /** Returns the name of the node, operator credential or user with an ID, even if it was removed recently. */
+    public Optional<String> nameOf(String id) {
+        if (NodeId.isValid(id)) {
+            var node = new NodeId(id);
+            return find(node)
+                    .or(() -> Optional.ofNullable(removed.nodes().find(node)).map(RemovedNode::node))
+                    .map(found -> found.name().text());
+        }
+        if (OperatorId.isValid(id)) {
+            var operator = new OperatorId(id);
+            return Optional.ofNullable(operators.get(operator))
+                    .or(() -> findRevoked(operator))
+                    .map(Operator::name);
+        }
+        return Optional.ofNullable(access.users().get(id)).map(User::name);
+    }
+
+    public Optional<Operator> findRevoked(OperatorId id) {
+        return removed.operators().stream()
+                .filter(operator -> operator.id().equals(id))
+                .findFirst();
     }
 
     public Collection<AuditEntry> auditEntries() {

@@ -91,6 +91,7 @@ public final class FabricStateMachine {
         boolean routine = isRoutine(tx, envelope.command(), rejection != null);
         var diff = new StateDiff(
                 state, tx.toState(state.requests(), state.audit(), state.nodeAudit()), result.subject(), tx.events);
+        Actor auditedActor = auditActor(envelope, rejection);
         AuditLogHashChain updatedChain = (routine ? state.nodeAudit() : state.audit())
                 .append(
                         routine ? ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES : ClusterLimits.MAX_AUDIT_ENTRIES,
@@ -99,8 +100,8 @@ public final class FabricStateMachine {
                                 routine,
                                 tx.revision,
                                 tx.time,
-                                envelope.actor(),
-                                diff.actorName(envelope.actor()),
+                                auditedActor,
+                                diff.actorName(auditedActor),
                                 envelope.requestId(),
                                 CommandRegistry.name(envelope.command()),
                                 result.subject(),
@@ -117,6 +118,13 @@ public final class FabricStateMachine {
                 tx.toState(
                         requests, routine ? state.audit() : updatedChain, routine ? updatedChain : state.nodeAudit()),
                 outcome);
+    }
+
+    /** A count of rejected requests is attributed to their sender. Only a manager's own count is trusted to name one. */
+    private static Actor auditActor(CommandEnvelope envelope, @Nullable CommandRejection rejection) {
+        return rejection == null && envelope.command() instanceof RecordRejection counted && counted.caller() != null
+                ? counted.caller()
+                : envelope.actor();
     }
 
     /** A count of rejected requests gets their outcome, because "accepted" would read as if they had succeeded. */

@@ -35,9 +35,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
+import org.pcollections.TreePVector;
 
 /**
  * A mutable working copy of the state to which one command is applied. It keeps the indexes consistent. Confined to a
@@ -68,6 +70,7 @@ public final class StateTransaction {
     private TreePMap<NodeId, Revision> removedManagers;
     public TombstoneTable removedNodes;
     public TreePMap<NodeName, Revision> formerNames;
+    private TreePVector<Operator> revokedOperators;
 
     StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
         this.revision = revision;
@@ -88,6 +91,7 @@ public final class StateTransaction {
         removedManagers = state.removed().managers();
         removedNodes = state.removed().nodes();
         formerNames = state.removed().names();
+        revokedOperators = state.removed().operators();
     }
 
     FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain nodeAudit) {
@@ -98,7 +102,7 @@ public final class StateTransaction {
                 new FabricState.Keyring(secrets, publicKeys, sealing, signing),
                 operators,
                 nodeTable,
-                new FabricState.RemovalHistory(removedManagers, removedNodes, formerNames),
+                new FabricState.RemovalHistory(removedManagers, removedNodes, formerNames, revokedOperators),
                 tokens,
                 addresses,
                 requests,
@@ -170,6 +174,15 @@ public final class StateTransaction {
         protectFormerName(node);
         removedNodes = removedNodes.plus(new RemovedNode(recorded, time, cause, actor, null));
         events.add(new Event.NodeRemoved(node.id()));
+    }
+
+    public void revokeOperator(OperatorId id) {
+        revokedOperators = revokedOperators.plus(Objects.requireNonNull(operators.get(id)));
+        if (revokedOperators.size() > ClusterLimits.MAX_REVOKED_OPERATORS) {
+            revokedOperators = revokedOperators.minus(0);
+        }
+        operators = operators.minus(id);
+        events.add(new Event.OperatorRevoked(id));
     }
 
     private TreePSet<String> permanentTags(Node node) {

@@ -361,6 +361,9 @@ public final class GoldenFileFixtures {
         commands.put("publish-key-1", new PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
         commands.put("advance-rotation-1", new AdvanceRotation(NODE, KeyRotationPhase.MOVE_OUT, true));
         commands.put("record-rejection-1", new RecordRejection("join", ProblemType.TOKEN_MALFORMED, 1234));
+        var revoked = new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7");
+        commands.put(
+                "record-rejection-1-caller", new RecordRejection("GET /v1/nodes", ProblemType.NOT_ALLOWED, 2, revoked));
         commands.put("raise-feature-level-1", new RaiseFeatureLevel(2));
         commands.put("recover-cluster-1", new RecoverCluster(2, NODE, "two disks died"));
         commands.put(

@@ -75,6 +75,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
+import org.pcollections.TreePVector;
 
 /**
  * Sample cluster states whose encoded snapshots are compared with the golden files. They are built by hand so that
@@ -108,6 +109,9 @@ public final class GoldenSnapshotFixtures {
         states.put("state-1-names", withNameOrigins());
         states.put("state-1-users", withUsers());
         states.put("state-1-tenants", withTenant());
+        states.put(
+                "state-1-revoked",
+                ClusterStateFixtures.modify(baseState(), draft -> draft.revokeOperator(OPERATOR.id())));
         return states;
     }
 
@@ -440,7 +444,8 @@ public final class GoldenSnapshotFixtures {
                 new FabricState.RemovalHistory(
                         TreePMap.singleton(NodeId.of(99), new Revision(7)),
                         TombstoneTable.empty(),
-                        TreePMap.singleton(new NodeName("old-db"), new Revision(7))),
+                        TreePMap.singleton(new NodeName("old-db"), new Revision(7)),
+                        TreePVector.empty()),
                 tokens(),
                 addresses(leases, List.of(v4, v6)),
                 requests(),

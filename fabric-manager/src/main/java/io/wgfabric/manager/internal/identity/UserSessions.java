@@ -26,6 +26,7 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Anonymous;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.io.IOException;
@@ -51,6 +52,8 @@ final class UserSessions {
 
     /** A role is too powerful for {@link IdentityProvider#maxUnconfirmed}, so it outlasts only one failed recheck. */
     private static final int RECHECKS_PER_ROLE = 2;
+
+    private static final String SIGN_IN_AGAIN = "; sign in again with 'fabric operator login' or in the web UI";
 
     /** What a session is for. */
     enum Scope {
@@ -141,28 +144,30 @@ final class UserSessions {
         }
         IdentityProvider provider = view.cluster().map(Cluster::provider).orElse(null);
         User user = view.user(session.user()).orElse(null);
-        ProviderAccount account = user == null ? null : user.account();
-        Message problem = user == null ? null : user.accountProblem(provider);
-        if (problem != null) {
-            return user != null && problem.equals(MessageCode.USER_NOT_CONFIRMED.with(user.name()))
-                    ? ended(source, problem.toString())
-                    : new ApiCallerIdentity.Anonymous(source, problem.toString());
+        if (user == null) {
+            return ended(source, "session has expired");
         }
+        var withoutRole = new ApiCallerIdentity.AccountUser(
+                new Actor.User(user.issuer(), user.subject(), user.name(), null), source);
+        Message problem = user.accountProblem(provider);
+        if (problem != null) {
+            boolean canSignIn = problem.equals(MessageCode.USER_NOT_CONFIRMED.with(user.name()));
+            return Anonymous.formerly(withoutRole.actor(), problem + (canSignIn ? SIGN_IN_AGAIN : ""));
+        }
+        ProviderAccount account = user.account();
         if (provider == null
-                || user == null
                 || account == null
                 || session.signIn().compareTo(account.signedOut()) <= 0
                 || !fabric.time().isBefore(session.expires())) {
-            return ended(source, "session has expired");
+            return Anonymous.formerly(withoutRole.actor(), "session has expired" + SIGN_IN_AGAIN);
         }
         if (session.scope() == Scope.OWN_NODES) {
-            return new ApiCallerIdentity.AccountUser(
-                    new Actor.User(user.issuer(), user.subject(), user.name(), null), source);
+            return withoutRole;
         }
         OperatorRole role = user.role(provider).orElse(null);
         if (role == null) {
-            return new ApiCallerIdentity.Anonymous(
-                    source, user.name() + " is in no group that has a role in this cluster");
+            return Anonymous.formerly(
+                    withoutRole.actor(), user.name() + " is in no group that has a role in this cluster");
         }
         Instant confirmed = Objects.requireNonNullElse(account.lastConfirmed(), Instant.EPOCH);
         if (fabric.time().isBefore(confirmed.plus(provider.recheck().multipliedBy(RECHECKS_PER_ROLE)))) {
@@ -170,8 +175,8 @@ final class UserSessions {
                     new Actor.User(user.issuer(), user.subject(), user.name(), role), source);
         }
         if (account.refreshToken() == null) {
-            return new ApiCallerIdentity.Anonymous(
-                    source, "session has expired because " + RelyingParty.NO_REFRESH_TOKEN);
+            return Anonymous.formerly(
+                    withoutRole.actor(), "session has expired because " + RelyingParty.NO_REFRESH_TOKEN);
         }
         throw new ProblemDetailsException(
                 424,
@@ -182,7 +187,6 @@ final class UserSessions {
     }
 
     static ApiCallerIdentity ended(String source, String reason) {
-        return new ApiCallerIdentity.Anonymous(
-                source, reason + "; sign in again with 'fabric operator login' or in the web UI");
+        return new Anonymous(source, reason + SIGN_IN_AGAIN);
     }
 }

@@ -119,6 +119,7 @@ public final class WebUiSessionResource {
         public ApiCallerIdentity toCaller(String remoteAddress) {
             FabricStateView view = fabric.view();
             return view.operator(operator)
+                    .or(() -> view.revokedOperator(operator))
                     .map(current -> ApiCallerIdentity.of(current, view, remoteAddress, fabric.time()))
                     .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked"));
         }

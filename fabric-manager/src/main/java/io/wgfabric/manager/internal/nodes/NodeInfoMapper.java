@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.nodes;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
@@ -48,9 +49,9 @@ public final class NodeInfoMapper {
                 stale);
     }
 
-    static NodeInfo of(RemovedNode removed) {
-        NodeStatus status =
-                new NodeStatus(Status.REMOVED.text(), removed.removed(), removed.cause(), describeActor(removed.by()));
+    static NodeInfo of(RemovedNode removed, FabricStateView view) {
+        NodeStatus status = new NodeStatus(
+                Status.REMOVED.text(), removed.removed(), removed.cause(), describeActor(removed.by(), view));
         return of(removed.node(), List.of(), status, null, null, null, null);
     }
 
@@ -85,7 +86,8 @@ public final class NodeInfoMapper {
         NodePresenceTracker presence = context.presence();
         String status = status(node, presence);
         var recorded = node.status();
-        String by = recorded.by() == null ? null : describeActor(recorded.by());
+        FabricStateView view = context.fabric().view();
+        String by = recorded.by() == null ? null : describeActor(recorded.by(), view);
         if (!node.isActive()) {
             return new NodeStatus(status, recorded.since(), recorded.cause(), recorded.until(), by);
         }
@@ -93,8 +95,8 @@ public final class NodeInfoMapper {
             return new NodeStatus(status, recorded.since(), "runs plain WireGuard, which sends no heartbeats", null);
         }
         String receivedBy = lastHeartbeat
-                .map(last ->
-                        "manager " + (last.receivedBy() == null ? context.self().text() : last.receivedBy()))
+                .map(last -> last.receivedBy() == null ? context.self().text() : last.receivedBy())
+                .map(manager -> "manager " + view.nameOf(manager).orElse(manager))
                 .orElse(null);
         Instant silentSince = presence.silentSince(node.id());
         return switch (presence.status(node.id())) {
@@ -137,8 +139,8 @@ public final class NodeInfoMapper {
         return "no heartbeat for " + presence.silence(node.id()).toSeconds() + " s";
     }
 
-    private static String describeActor(Actor actor) {
-        return actor.kind().text() + " " + actor.label();
+    private static String describeActor(Actor actor, FabricStateView view) {
+        return actor.kind().text() + " " + view.displayName(actor);
     }
 
     public static String status(Node node, NodePresenceTracker presence) {

@@ -259,7 +259,7 @@ public final class NodeResource {
             return members;
         }
         Stream<ListEntry> removed =
-                view.removedNodes().stream().map(node -> new ListEntry(node.id(), () -> NodeInfoMapper.of(node)));
+                view.removedNodes().stream().map(node -> new ListEntry(node.id(), () -> NodeInfoMapper.of(node, view)));
         return Stream.concat(members, removed).sorted(Comparator.comparing(ListEntry::id));
     }
 
@@ -272,7 +272,7 @@ public final class NodeResource {
         support.respondToRead(exchange, support.readForCaller(exchange), read -> {
             NodeInfo node = findRemoved(read.view(), idOrName)
                     .filter(removed -> exchange.booleanParam("all"))
-                    .map(NodeInfoMapper::of)
+                    .map(removed -> NodeInfoMapper.of(removed, read.view()))
                     .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag()));
             exchange.setEntityTag(node.etag());
             return node;

@@ -159,7 +159,7 @@ public final class AccessPolicyResource {
             return new PolicyStatus(
                     latest.number(),
                     latest.since(),
-                    author(view, latest),
+                    view.displayName(latest.by()),
                     latest.policy(),
                     latest.text(),
                     unfiltered,
@@ -172,14 +172,6 @@ public final class AccessPolicyResource {
         return view.nodes().stream()
                 .flatMap(node -> unfilteredReason(node).stream().map(reason -> new UnfilteredNode(node.name(), reason)))
                 .toList();
-    }
-
-    private static String author(FabricStateView view, PolicyVersion version) {
-        return view.operators().stream()
-                .filter(operator -> operator.id().text().equals(version.by().id()))
-                .map(operator -> operator.name())
-                .findFirst()
-                .orElse(version.by().label());
     }
 
     /** Reveals only nodes that a rule connects with the requester, so a tenant learns nothing about another. */
@@ -273,7 +265,7 @@ public final class AccessPolicyResource {
         AccessPolicy policy = version.policy();
         Integer rules = policy == null ? null : policy.rules().size();
         return new PolicyVersionInfo(
-                version.number(), version.since(), author(view, version), rules, policy, version.text());
+                version.number(), version.since(), view.displayName(version.by()), rules, policy, version.text());
     }
 
     private void test(RestExchange exchange) {

@@ -199,7 +199,9 @@ public final class AuthFilter {
         FabricStateView view = fabric.view();
         if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
-                    .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
+                    .flatMap(credential -> view.operator(credential.id())
+                            .or(() -> view.revokedOperator(credential.id()))
+                            .filter(credential::authenticates))
                     .map(operator -> ApiCallerIdentity.of(operator, view, remoteAddress, clock.instant()))
                     .orElse(new ApiCallerIdentity.Anonymous(
                             remoteAddress, "operator credential is unknown, or it was revoked"));
@@ -221,11 +223,13 @@ public final class AuthFilter {
         Node node = view.node(identity.node()).orElse(null);
         if (node == null
                 && !view.isRemoved(identity.node(), certificate.getNotBefore().toInstant())) {
-            return new ApiCallerIdentity.UnrecognizedNode(identity.node(), view.stateVersion(), remoteAddress);
+            return new ApiCallerIdentity.UnrecognizedNode(
+                    identity.node(), identity.role(), view.stateVersion(), remoteAddress);
         }
         if (node == null) {
             RemovedNode tombstone = view.removedNode(identity.node()).orElse(null);
-            return new ApiCallerIdentity.RemovedMember(identity.node(), tombstone, view.stateVersion(), remoteAddress);
+            return new ApiCallerIdentity.RemovedMember(
+                    identity.node(), identity.role(), tombstone, view.stateVersion(), remoteAddress);
         }
         if (node.role() != identity.role()) {
             throw new CertificateException(
@@ -269,7 +273,10 @@ public final class AuthFilter {
 
     /** Adds one to the count of rejected requests. The count is reported in the audit log. */
     public void recordRejection(ApiCallerIdentity caller, String route) {
-        rejections.record(route, ProblemType.NOT_ALLOWED, caller.remoteAddress());
+        caller.provenIdentity()
+                .ifPresentOrElse(
+                        identity -> rejections.record(route, ProblemType.NOT_ALLOWED, identity),
+                        () -> rejections.record(route, ProblemType.NOT_ALLOWED, caller.remoteAddress()));
     }
 
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */

@@ -15,12 +15,14 @@ import io.wgfabric.manager.internal.rest.TestRestClient;
 import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 class OperatorCredentialApiTest extends ManagerTestBase {
 
@@ -44,13 +46,68 @@ class OperatorCredentialApiTest extends ManagerTestBase {
         assertStatus(401, second.send("GET", "/v1/tokens"));
     }
 
+    private OperatorCredential createAdmin(String name) throws Exception {
+        OperatorCredential credential = OperatorCredential.generate();
+        assertStatus(
+                201,
+                manager.operatorClient().send("POST", "/v1/operators", body(credential, name, OperatorRole.ADMIN)));
+        return credential;
+    }
+
+    private static String withWrongSecret(OperatorCredential credential) {
+        String valid = credential.reveal();
+        String other = OperatorCredential.generate().reveal();
+        return valid.substring(0, valid.lastIndexOf('.')) + other.substring(other.lastIndexOf('.'));
+    }
+
+    @Test
+    void auditLogAttributesOnlyAuthenticUsesOfARevokedCredential() throws Exception {
+        OperatorCredential credential = createAdmin("second");
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/operators/second"));
+
+        TestResponse authentic = manager.bearerClient(credential.reveal()).send("GET", "/v1/tokens");
+        TestResponse forged = manager.bearerClient(withWrongSecret(credential)).send("GET", "/v1/nodes");
+        manager.context.rejections().flush(manager.context.fabric(), "test");
+
+        assertStatus(401, authentic);
+        assertTrue(authentic.body().contains("operator credential second was revoked"), authentic.body());
+        assertFalse(forged.body().contains("second"), forged.body());
+        assertEquals(2, get("/v1/audit?nodes=true").path("items").size());
+        JsonNode attributed = get("/v1/audit/search?actor=second").path("items");
+        assertEquals(1, attributed.size(), attributed::toString);
+        assertEquals("GET /v1/tokens", attributed.get(0).path("subject").asString());
+        assertEquals(
+                "127.0.0.1",
+                attributed.get(0).path("actor").path("remoteAddress").asString());
+    }
+
+    @Test
+    void revokedOperatorKeepsItsNameWhereItHasActed() throws Exception {
+        manager.join("web");
+        TestRestClient second = manager.bearerClient(createAdmin("second").reveal());
+        assertStatus(200, second.send("PUT", "/v1/policy", Map.of("rules", List.of())));
+        assertStatus(200, second.send("POST", "/v1/nodes/web/quarantine", Map.of("reason", "lost")));
+
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/operators/second"));
+
+        assertEquals("second", get("/v1/policy").path("by").asString());
+        assertEquals("operator second", get("/v1/nodes/web").path("by").asString());
+    }
+
+    @Test
+    void revokedCredentialCannotBeCreatedAgain() throws Exception {
+        OperatorCredential credential = createAdmin("second");
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/operators/second"));
+
+        assertStatus(
+                409,
+                manager.operatorClient().send("POST", "/v1/operators", body(credential, "third", OperatorRole.ADMIN)));
+    }
+
     @Test
     void rejectsWrongSecretForKnownId() throws Exception {
-        String valid = manager.operator.reveal();
-        String other = OperatorCredential.generate().reveal();
-        String forged = valid.substring(0, valid.lastIndexOf('.')) + other.substring(other.lastIndexOf('.'));
-
-        assertStatus(401, manager.bearerClient(forged).send("GET", "/v1/tokens"));
+        assertStatus(
+                401, manager.bearerClient(withWrongSecret(manager.operator)).send("GET", "/v1/tokens"));
     }
 
     @Test

@@ -154,7 +154,7 @@ class NodeLifecycleTest extends ManagerTestBase {
         JsonNode row = response.json();
         assertEquals("quarantined", row.path("status").asString());
         assertEquals("odd traffic", row.path("cause").asString());
-        assertEquals("operator " + manager.operator.id(), row.path("by").asString());
+        assertEquals("operator first", row.path("by").asString());
         Instant since = Instant.parse(row.path("statusSince").asString());
         assertEquals(
                 since.plus(Duration.ofHours(2)),
@@ -175,7 +175,7 @@ class NodeLifecycleTest extends ManagerTestBase {
             JsonNode row = get("/v1/nodes/" + idOrName + "?all=true");
             assertEquals("removed", row.path("status").asString());
             assertEquals("disk died", row.path("cause").asString());
-            assertEquals("operator " + manager.operator.id(), row.path("by").asString());
+            assertEquals("operator first", row.path("by").asString());
         }
         assertEquals(1, get("/v1/nodes").path("items").size());
         assertEquals(2, get("/v1/nodes?all=true").path("items").size());

@@ -79,7 +79,7 @@ class NodePresenceTest extends ClusterTestBase {
         sendHeartbeat(servers.get(1));
         for (int i = 0; i < MANAGERS.size(); i++) {
             assertEquals(
-                    "manager " + servers.get(1).self().id(),
+                    "manager m2",
                     peerRow(MANAGERS.get(i), servers.get(i)).path("by").asString());
         }
 

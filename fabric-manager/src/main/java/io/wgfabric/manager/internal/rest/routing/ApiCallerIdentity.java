@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -10,6 +11,7 @@ import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.RemovedNode;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The identity of a request's sender, as determined when the request arrived. */
@@ -30,19 +32,54 @@ public sealed interface ApiCallerIdentity {
     /** Returns the caller's identity for the audit log. */
     Actor actor();
 
-    /** Returns the caller that has proved possession of an operator credential, which may not work now. */
-    static ApiCallerIdentity of(Operator operator, FabricStateView view, String remoteAddress, Instant now) {
-        if (!operator.isValidAt(now)) {
-            return new Anonymous(
-                    remoteAddress, "operator credential " + operator.name() + " expired at " + operator.expires());
-        }
-        return view.credentialProblem(operator)
-                .<ApiCallerIdentity>map(problem -> new Anonymous(remoteAddress, problem.toString()))
-                .orElseGet(() -> new OperatorUser(operator, remoteAddress));
+    /** Returns the identity that the caller has proved, even if it grants no access. Empty if it has proved none. */
+    default Optional<Actor> provenIdentity() {
+        return Optional.of(actor());
     }
 
-    /** A caller without a valid credential. The reason is null if it presented none. */
-    record Anonymous(String remoteAddress, @Nullable String reason) implements ApiCallerIdentity {
+    /** Returns the caller that has proved possession of an operator credential, which may not work now. */
+    static ApiCallerIdentity of(Operator operator, FabricStateView view, String remoteAddress, Instant now) {
+        var user = new OperatorUser(operator, remoteAddress);
+        String subject = "operator credential " + operator.name();
+        if (view.operator(operator.id()).isEmpty()) {
+            return Anonymous.formerly(user.actor(), subject + " was revoked");
+        }
+        if (!operator.isValidAt(now)) {
+            return Anonymous.formerly(user.actor(), subject + " expired at " + operator.expires());
+        }
+        return view.credentialProblem(operator)
+                .<ApiCallerIdentity>map(problem -> Anonymous.formerly(user.actor(), problem.toString()))
+                .orElse(user);
+    }
+
+    private static Actor actorOf(NodeId node, NodeRole role, String remoteAddress) {
+        return new Actor(role == NodeRole.MGMT ? Actor.Kind.MANAGER : Actor.Kind.PEER, node.text(), remoteAddress);
+    }
+
+    /**
+     * A caller without a valid credential.
+     *
+     * @param reason null if it presented none
+     * @param formerIdentity null unless the credential is authentic, and has lost its access
+     */
+    record Anonymous(
+            String remoteAddress,
+            @Nullable String reason,
+            @Nullable Actor formerIdentity) implements ApiCallerIdentity {
+        public Anonymous(String remoteAddress, @Nullable String reason) {
+            this(remoteAddress, reason, null);
+        }
+
+        /** Returns the caller whose credential is authentic, but no longer grants access. */
+        public static Anonymous formerly(Actor identity, String reason) {
+            return new Anonymous(identity.remoteAddress(), reason, identity);
+        }
+
+        @Override
+        public Optional<Actor> provenIdentity() {
+            return Optional.ofNullable(formerIdentity);
+        }
+
         @Override
         public Actor actor() {
             throw new IllegalStateException("anonymous caller cannot submit commands");
@@ -58,12 +95,18 @@ public sealed interface ApiCallerIdentity {
 
         @Override
         public Actor actor() {
-            return new Actor(node.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER, id(), remoteAddress);
+            return actorOf(node.id(), node.role(), remoteAddress);
         }
     }
 
     /** A caller that has an authentic certificate, but of which this manager has no record. */
-    record UnrecognizedNode(NodeId node, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
+    record UnrecognizedNode(NodeId node, NodeRole role, StateVersion asOf, String remoteAddress)
+            implements ApiCallerIdentity {
+        @Override
+        public Optional<Actor> provenIdentity() {
+            return Optional.of(actorOf(node, role, remoteAddress));
+        }
+
         @Override
         public Actor actor() {
             throw new IllegalStateException("node " + node + " is unknown and cannot change the cluster state");
@@ -75,8 +118,14 @@ public sealed interface ApiCallerIdentity {
      *
      * @param tombstone null if it has been evicted
      */
-    record RemovedMember(NodeId node, @Nullable RemovedNode tombstone, StateVersion asOf, String remoteAddress)
+    record RemovedMember(
+            NodeId node, NodeRole role, @Nullable RemovedNode tombstone, StateVersion asOf, String remoteAddress)
             implements ApiCallerIdentity {
+        @Override
+        public Optional<Actor> provenIdentity() {
+            return Optional.of(actorOf(node, role, remoteAddress));
+        }
+
         @Override
         public Actor actor() {
             throw new IllegalStateException("node " + node + " was removed and cannot change the cluster state");
@@ -90,6 +139,11 @@ public sealed interface ApiCallerIdentity {
      * @param reason phrased to follow "the certificate"
      */
     record ExpiredNode(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
+        @Override
+        public Optional<Actor> provenIdentity() {
+            return Optional.of(actorOf(node.id(), node.role(), remoteAddress));
+        }
+
         @Override
         public Actor actor() {
             throw new IllegalStateException("a node without a valid certificate cannot change the cluster state");
