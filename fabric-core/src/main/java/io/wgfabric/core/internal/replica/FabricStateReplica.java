@@ -111,7 +111,7 @@ public final class FabricStateReplica implements StateReplica {
         this.divergenceDetector = new DivergenceDetector(log::broadcast);
         this.consistency = new ConsistencyGuard(divergenceDetector, this::haltDiverged);
         this.supportedLevel = supportedLevel;
-        notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
+        notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-notify"));
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
         workers = new ThreadPoolExecutor(
                 threads,

@@ -136,7 +136,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         context.netmaps().refresh(context.fabric().view());
         publisher = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-publish"));
         int threads = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
-        writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-watch"));
+        writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-stream"));
         subscription = context.fabric().watch(view -> onStateChange());
         var unused = keepalives.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }

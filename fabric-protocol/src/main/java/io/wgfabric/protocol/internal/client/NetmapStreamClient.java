@@ -107,7 +107,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     public NetmapStreamClient(ControlPlaneClient client, Listener listener) {
         this.client = client;
         this.listener = listener;
-        reader = daemon("fabric-watch", this::run);
+        reader = daemon("fabric-netmap", this::run);
         watchdog = daemon("fabric-watchdog", this::runWatchdog);
     }
 
