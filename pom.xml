@@ -833,7 +833,7 @@
                   <classifier>javadoc</classifier>
                   <classesDirectory>${maven.multiModuleProjectDirectory}/docs/reference</classesDirectory>
                   <includes>
-                    <include>java-api.md</include>
+                    <include>java-*.md</include>
                   </includes>
                 </configuration>
               </execution>
@@ -845,7 +845,7 @@
             <version>0.27.0</version>
             <configuration>
               <parameter>
-                <!-- The API for which docs/reference/java-api.md guarantees compatibility. -->
+                <!-- The API for which docs/reference/java-compatibility.md guarantees compatibility. -->
                 <excludes>
                   <exclude>*.internal</exclude>
                 </excludes>

@@ -62,6 +62,7 @@ class EmbeddingGuideTest {
     private static final String TESTCONTAINERS_TUTORIAL = "docs/tutorials/testcontainers.md";
     private static final String SAAS_TUTORIAL = "docs/tutorials/saas.md";
     private static final String REFERENCE = "docs/reference/java-api.md";
+    private static final String EMBEDDING_REFERENCE = "docs/reference/java-embedding.md";
 
     /** Matches a link to an example's source file, or a Java or output block. */
     private static final Pattern LINK_OR_BLOCK = Pattern.compile("(?s)/(\\w+)\\.java\\)|```(java|text)\n(.*?)```");
@@ -72,7 +73,7 @@ class EmbeddingGuideTest {
     private static List<Excerpt> excerpts(String language) throws IOException {
         List<Excerpt> excerpts = new ArrayList<>();
         String example = "";
-        for (Matcher match = LINK_OR_BLOCK.matcher(read(REFERENCE)); match.find(); ) {
+        for (Matcher match = LINK_OR_BLOCK.matcher(read(REFERENCE) + read(EMBEDDING_REFERENCE)); match.find(); ) {
             if (match.group(1) != null) {
                 example = match.group(1);
             } else if (language.equals(match.group(2))) {

@@ -74,7 +74,7 @@ class ModulePathTest {
     }
 
     private static List<String> documentedOptions() throws IOException {
-        return EmbeddingGuideTest.onlyBlock("docs/reference/java-api.md", "sh")
+        return EmbeddingGuideTest.onlyBlock("docs/reference/java-compatibility.md", "sh")
                 .lines()
                 .filter(line -> line.startsWith("--add-opens"))
                 .flatMap(line -> Stream.of(line.split(" ", -1)))

@@ -59,7 +59,7 @@ class PublicApiTest {
     @Test
     void referenceListsExactlyTheExportedTypes() throws IOException {
         List<String> listed = new ArrayList<>();
-        for (String row : Files.readAllLines(Path.of("../docs/reference/java-api.md"))) {
+        for (String row : Files.readAllLines(Path.of("../docs/reference/java-compatibility.md"))) {
             if (row.startsWith("| `io.wgfabric.")) {
                 List<String> names = EmbeddingGuideTest.findAll(Pattern.compile("`([^`]+)`"), row);
                 names.stream().skip(1).forEach(type -> listed.add(names.get(0) + "." + type));

@@ -587,7 +587,7 @@ public final class EmbeddedManager implements AutoCloseable {
 
         /**
          * Sets the reverse proxies that pass TLS through, and start each connection with a PROXY protocol header of
-         * version 1 or 2. The Javalin plugin and the Spring Boot starter read it; configure other servers yourself.
+         * version 1 or 2. The manager's own server and the Javalin plugin read it; configure other servers yourself.
          *
          * @throws IllegalArgumentException if there are more than 64 prefixes, or one contains all addresses
          */

@@ -12,7 +12,8 @@ import tools.jackson.databind.JsonNode;
 class ConfigurationMetadataTest {
     @Test
     void eachPropertyIsDescribedForIdesAndInTheReference() throws IOException {
-        String reference = Files.readString(Path.of("../docs/reference/spring-boot.md"));
+        String reference = Files.readString(Path.of("../docs/reference/spring-boot.md"))
+                + Files.readString(Path.of("../docs/reference/spring-boot-manager.md"));
         JsonNode properties = Json.mapper()
                 .readTree(Path.of("target/classes/META-INF/spring-configuration-metadata.json"))
                 .get("properties");

@@ -300,7 +300,7 @@ final class ManagerHealthChecks {
                         STATE_CHECK,
                         message,
                         "keep every data directory, and replace only a manager that a majority "
-                                + "contradicts (see docs/runbook/backup-and-recovery.md)"));
+                                + "contradicts (see docs/runbook/manager-recovery.md)"));
             }
         }
         StateVersion newest = byStateVersion.lastKey();

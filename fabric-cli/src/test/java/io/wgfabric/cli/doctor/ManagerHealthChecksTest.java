@@ -117,7 +117,7 @@ class ManagerHealthChecksTest {
         assertEquals(
                 "the managers have different data at revision 7; checksums: m1 has aaaaaaaaaaaa, m2 has bb, m3 has"
                         + " aaaaaaaaaaaa: keep every data directory, and replace only a manager that a "
-                        + "majority contradicts (see docs/runbook/backup-and-recovery.md)",
+                        + "majority contradicts (see docs/runbook/manager-recovery.md)",
                 findings.get(0).summary());
     }
 

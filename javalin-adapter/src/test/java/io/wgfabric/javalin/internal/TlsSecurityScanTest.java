@@ -51,7 +51,7 @@ class TlsSecurityScanTest {
         for (int attempt = 1; attempt < MAX_SCANS && !differences(findings).isEmpty(); attempt++) {
             findings = scan();
         }
-        assertEquals(List.of(), differences(findings), "differences from docs/concepts/security.md");
+        assertEquals(List.of(), differences(findings), "differences from docs/concepts/threat-model.md");
         assertTrue(findings.size() > 100, "expected a complete report, got " + findings);
         for (String protocol : List.of("SSLv2", "SSLv3", "TLS1", "TLS1_1", "TLS1_2")) {
             assertFound(findings, protocol, "not offered");
@@ -100,7 +100,7 @@ class TlsSecurityScanTest {
     }
 
     private static Set<String> acceptedFindings() throws IOException {
-        String security = Files.readString(Path.of("..", "docs", "concepts", "security.md"));
+        String security = Files.readString(Path.of("..", "docs", "concepts", "threat-model.md"));
         Set<String> ids = new TreeSet<>();
         String table = security.substring(security.indexOf("testssl.sh"));
         ACCEPTED_FINDING_ROW.matcher(table).results().forEach(row -> ids.add(row.group(1)));

@@ -34,7 +34,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Floods a flow history in a JVM that has only the heap that docs/reference/limits.md states. */
+/**
+ * Floods a flow history in a JVM that has only the heap that docs/reference/limits.md states. That figure is the sum of
+ * these estimates, each with its limits reached:
+ *
+ * <ul>
+ *   <li>20 MiB for reports that await their acknowledgment, at 160 KiB each
+ *   <li>24 MiB for messages from other managers, and one write or one transfer to another manager
+ *   <li>16 MiB for the descriptions of nodes in the files that are being written
+ *   <li>28 MiB for the latest reports, the hourly shares and the summaries of the files
+ *   <li>40 MiB for the running query, with one file, its caches and its result
+ * </ul>
+ *
+ * <p>It excludes the recent cluster states in {@code StateHistory}, whose size does not depend on the traffic.
+ */
 @Tag("attacks")
 class FlowHeapTest {
     @Test

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.StringTokenizer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Checks the links and the code blocks of this repository's documentation. */
 final class DocumentationTest {
+    private static final int MAX_WORDS = 2_500;
     private static final DocumentationChecker CHECKER = new DocumentationChecker(RepositoryFiles.ROOT);
 
     private static void assertNone(List<String> problems) {
@@ -29,6 +31,15 @@ final class DocumentationTest {
     @Test
     void everyPageIsReachableFromTheIndex() {
         assertNone(CHECKER.unreachablePages());
+    }
+
+    @Test
+    void everyPageIsShortEnoughForOneTask() {
+        assertNone(RepositoryFiles.list(RepositoryFiles.ROOT.resolve("docs")).stream()
+                .filter(file -> RepositoryFiles.name(file).endsWith(".md"))
+                .filter(file -> new StringTokenizer(RepositoryFiles.read(file)).countTokens() > MAX_WORDS)
+                .map(file -> file + " has more than " + MAX_WORDS + " words; split it by task")
+                .toList());
     }
 
     @Test
@@ -52,7 +63,8 @@ final class DocumentationTest {
 
     @Test
     void everyStatementAboutARoleNamesAnExistingTest() {
-        String page = RepositoryFiles.read(RepositoryFiles.ROOT.resolve("docs/concepts/security.md"));
+        String page = RepositoryFiles.read(RepositoryFiles.ROOT.resolve("docs/concepts/threat-model.md"))
+                + RepositoryFiles.read(RepositoryFiles.ROOT.resolve("docs/concepts/security.md"));
         List<String> rows = page.lines()
                 .dropWhile(line -> !line.startsWith("| Role |"))
                 .skip(2)

@@ -67,7 +67,14 @@ final class RunbookTest {
 
     @Tag("managers")
     @ParameterizedTest
-    @ValueSource(strings = {"high-availability", "backup-and-recovery", "disk-loss-drill", "restore-drill"})
+    @ValueSource(
+            strings = {
+                "high-availability",
+                "backup-and-recovery",
+                "manager-recovery",
+                "disk-loss-drill",
+                "restore-drill"
+            })
     void managers(String page) throws IOException {
         run(page);
     }

@@ -291,7 +291,7 @@ final class ConnectionTrackingTest extends NamespaceTestBase {
     @Order(7)
     @Test
     void doctorReportsFullTableAndDocumentedRulesExemptProxy() throws IOException {
-        String page = Files.readString(Path.of("../docs/reference/requirements.md"));
+        String page = Files.readString(Path.of("../docs/reference/host-networking.md"));
         String recipe = page.split("```nft\n", -1)[1].split("```", -1)[0];
         Address proxy = lan.v4().previous();
         assertTrue(lan.host().isConnectionRefused(proxy, 443));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Demonstrates on real nodes what each role of docs/concepts/security.md can and cannot do. */
+/** Demonstrates on real nodes what each role of docs/concepts/threat-model.md can and cannot do. */
 @Tag("policy")
 final class CompromisedRoleTest extends NamespaceTestBase {
     private static final int PORT = 5432;

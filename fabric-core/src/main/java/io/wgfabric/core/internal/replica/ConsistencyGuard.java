@@ -80,7 +80,7 @@ final class ConsistencyGuard {
         boolean wasServing = inconsistency == null;
         inconsistency = "this replica's state conflicts with that of " + conflicts + ", and no majority confirms"
                 + " either; start the missing managers, or stop the faulty one and replace it"
-                + " (see docs/runbook/backup-and-recovery.md)";
+                + " (see docs/runbook/manager-recovery.md)";
         if (wasServing) {
             LOGGER.log(Level.ERROR, "Not serving: " + inconsistency);
         }
@@ -89,7 +89,7 @@ final class ConsistencyGuard {
     private void halt(String conflicts) {
         String message = "this replica has diverged: its state conflicts with that of a majority (" + conflicts
                 + "); move its data directory aside and join it to the cluster again"
-                + " (see docs/runbook/backup-and-recovery.md)";
+                + " (see docs/runbook/manager-recovery.md)";
         diverged = true;
         inconsistency = message;
         onDiverged.accept(new ReplicaDivergedException(message));

@@ -15,7 +15,7 @@ public final class RecoveryAdvice {
     public static final String REJOIN =
             "to use this host again, move its data directory aside and join with a new token";
 
-    private static final String RUNBOOK = " (see docs/runbook/backup-and-recovery.md)";
+    private static final String RUNBOOK = " (see docs/runbook/manager-recovery.md)";
 
     private RecoveryAdvice() {}
 

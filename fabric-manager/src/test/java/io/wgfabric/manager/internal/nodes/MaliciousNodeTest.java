@@ -49,10 +49,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Tests that a manager resists attacks by malicious nodes. The attacks are known from other systems (see
- * docs/concepts/security.md).
- */
+/** Tests that a manager resists attacks by malicious nodes. The attacks were reported against similar systems. */
 class MaliciousNodeTest extends ManagerTestBase {
     private static ObjectNode request(String token) {
         return (ObjectNode) Json.mapper().valueToTree(peerJoinRequest(token, null));

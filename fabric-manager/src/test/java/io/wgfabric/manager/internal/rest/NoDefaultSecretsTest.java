@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the software ships no secrets and never generates the same one twice (see docs/concepts/security.md). */
+/** Checks that the software ships no secrets and never generates the same one twice. */
 class NoDefaultSecretsTest {
     private static final int NONCE_HEX_LENGTH = 24;
 
