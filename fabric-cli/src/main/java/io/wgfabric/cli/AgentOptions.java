@@ -150,7 +150,7 @@ final class AgentOptions {
         } else if (isRemoved) {
             // The agent has logged the reason.
             out.println(
-                    "The tunnel is down. To join again, run 'fabric peer join' with --token, --login or --id-token-file.");
+                    "This node is no longer a member, and its tunnel is down. To join again, run 'fabric peer join' with --token, --login or --id-token-file.");
         }
         out.flush();
         return joinsAgain;

@@ -33,6 +33,7 @@ import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
@@ -287,7 +288,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
      */
     public void leave() {
         client.preferringStreamManager().call("DELETE", "/v1/nodes/" + identity.node(), null, Void.class);
-        receiver.markRemoved("left", /* allowsRejoin= */ false);
+        receiver.markRemoved(MessageCode.LEFT.with().toString(), /* allowsRejoin= */ false);
     }
 
     /**

@@ -97,7 +97,7 @@ public final class TenantCommand {
                 names = {"-f", "--file"},
                 required = true,
                 paramLabel = "FILE",
-                description = "Policy file with only rules, or '-' for standard input. See docs/reference/policy.md.")
+                description = "Policy file with only rules, or '-' for standard input. See docs/reference/tenants.md.")
         private Path file = Path.of("-");
 
         @Mixin

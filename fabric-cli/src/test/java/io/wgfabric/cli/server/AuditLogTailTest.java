@@ -158,7 +158,9 @@ class AuditLogTailTest extends ClusterTestBase {
             for (RunningCommand follower : followers) {
                 await().atMost(TIMEOUT).until(follower.exit::isDone);
                 assertEquals(1, follower.exit.join());
-                assertTrue(follower.err.toString().contains("it was revoked"), follower.err.toString());
+                assertTrue(
+                        follower.err.toString().contains("operator credential second was revoked"),
+                        follower.err.toString());
             }
         } finally {
             for (RunningCommand follower : followers) {

@@ -108,13 +108,22 @@ public final class RejectedRequestAuditor {
 
     private void increment(CounterKey key, int amount) {
         CounterKey effectiveKey = key;
-        if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_SOURCES) {
+        if (!hasRoom(effectiveKey, MAX_SOURCES)) {
             effectiveKey = new CounterKey(key.subject(), key.reason(), "", null);
         }
-        if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_KEYS) {
+        if (!hasRoom(effectiveKey, MAX_KEYS)) {
             effectiveKey = OVERFLOW;
         }
         counts.merge(effectiveKey, amount, (a, b) -> (int) Math.min(Integer.MAX_VALUE, (long) a + b));
+    }
+
+    /** Known and unknown callers have separate limits, so that a stranger's flood cannot hide the use of a credential. */
+    private boolean hasRoom(CounterKey key, int limit) {
+        return counts.containsKey(key)
+                || counts.keySet().stream()
+                                .filter(other -> (other.caller() == null) == (key.caller() == null))
+                                .count()
+                        < limit;
     }
 
     /** Writes the counts of rejected requests to the audit log. Counters beyond the rate limit keep accumulating. */

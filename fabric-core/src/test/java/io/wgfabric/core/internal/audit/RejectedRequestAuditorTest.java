@@ -3,7 +3,9 @@ package io.wgfabric.core.internal.audit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.service.CoreServices;
@@ -31,6 +33,25 @@ class RejectedRequestAuditorTest {
         return embedded.fabric().view().nodeAudit().stream()
                 .filter(entry -> entry.action().equals("record-rejection"))
                 .toList();
+    }
+
+    @Test
+    void strangersCannotTakeTheCounterOfAKnownCaller() {
+        for (int route = 0; route < 1_000; route++) {
+            aggregator.record("route " + route, ProblemType.NOT_ALLOWED, "192.0.2.7");
+        }
+        var caller = new Actor(Actor.Kind.OPERATOR, OperatorId.of(7).text(), "192.0.2.8");
+        aggregator.record("join", ProblemType.NOT_ALLOWED, caller);
+
+        List<AuditEntry> entries = List.of();
+        for (int day = 0; day < 3; day++) {
+            nanos.addAndGet(DAY_NANOS);
+            entries = flushAndReadEntries();
+        }
+
+        assertEquals(
+                1,
+                entries.stream().filter(entry -> entry.actor().equals(caller)).count());
     }
 
     @Test

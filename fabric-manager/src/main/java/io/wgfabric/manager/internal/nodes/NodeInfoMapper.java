@@ -87,8 +87,8 @@ public final class NodeInfoMapper {
         String status = status(node, presence);
         var recorded = node.status();
         FabricStateView view = context.fabric().view();
-        String by = recorded.by() == null ? null : describeActor(recorded.by(), view);
         if (!node.isActive()) {
+            String by = recorded.by() == null ? null : describeActor(recorded.by(), view);
             return new NodeStatus(status, recorded.since(), recorded.cause(), recorded.until(), by);
         }
         if (!node.hasAgent()) {
@@ -106,8 +106,9 @@ public final class NodeInfoMapper {
                 if (cloneWarning.isPresent()) {
                     yield new NodeStatus(status, since, cloneWarning.get(), receivedBy);
                 }
+                // An active node can read its own status, so that must not name the operator who has released it.
                 yield since.isBefore(recorded.since())
-                        ? new NodeStatus(status, recorded.since(), recorded.cause(), by)
+                        ? new NodeStatus(status, recorded.since(), recorded.cause(), receivedBy)
                         : new NodeStatus(status, since, "sending heartbeats", receivedBy);
             }
             case SUSPECT ->
