@@ -62,6 +62,7 @@ class EmbeddingGuideTest {
     private static final String TESTCONTAINERS_TUTORIAL = "docs/tutorials/testcontainers.md";
     private static final String SAAS_TUTORIAL = "docs/tutorials/saas.md";
     private static final String REFERENCE = "docs/reference/java-api.md";
+    private static final String PEER_REFERENCE = "docs/reference/java-peer-api.md";
     private static final String EMBEDDING_REFERENCE = "docs/reference/java-embedding.md";
 
     /** Matches a link to an example's source file, or a Java or output block. */
@@ -73,7 +74,8 @@ class EmbeddingGuideTest {
     private static List<Excerpt> excerpts(String language) throws IOException {
         List<Excerpt> excerpts = new ArrayList<>();
         String example = "";
-        for (Matcher match = LINK_OR_BLOCK.matcher(read(REFERENCE) + read(EMBEDDING_REFERENCE)); match.find(); ) {
+        for (Matcher match = LINK_OR_BLOCK.matcher(read(REFERENCE) + read(EMBEDDING_REFERENCE) + read(PEER_REFERENCE));
+                match.find(); ) {
             if (match.group(1) != null) {
                 example = match.group(1);
             } else if (language.equals(match.group(2))) {
@@ -151,6 +153,13 @@ class EmbeddingGuideTest {
 
             assertTrue(nodes.contains("web-1 [10.120.0.2]"), nodes);
         }
+    }
+
+    @Test
+    @Tag("embedding")
+    void peerExampleIdentifiesItsCaller(@TempDir Path directory) {
+        String output = run(PeerExample.class.getName(), directory.toString());
+        assertTrue(output.lines().anyMatch("Called by web"::equals), output);
     }
 
     @Test
