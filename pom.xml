@@ -55,14 +55,15 @@
   </modules>
 
   <properties>
+    <!-- The build needs JDK 25, but the jars run on Java 17: see docs/development/decisions/039-dependency-versions.md. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The JUnit tag expression that selects the tests. The profile "slow" selects that tag. Tests with another tag need
          root or other programs, and .ci/stages runs them with -Dgroups=TAG. -->
     <groups>none()</groups>
-    <!-- The Java runtime that runs the tests; empty means the one that runs Maven. -->
-    <fabric.test.java/>
+    <!-- The JDK that runs the tests, and the nodes that they start. -->
+    <fabric.test.jdk>${java.home}</fabric.test.jdk>
     <!-- The number of parallel test JVMs. Each takes seconds to warm up. -->
     <fabric.test.forks>2</fabric.test.forks>
     <!-- Fixtures that are compiled with the module's tests. They are shared as sources because a test-jar cannot be
@@ -91,66 +92,64 @@
 
     <accp.version>2.5.0</accp.version>
     <android-wireguard.version>1.0.20260102</android-wireguard.version>
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <axe.version>4.11.3</axe.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <commonmark.version>0.27.0</commonmark.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <!-- Must match Spring Boot's version. -->
     <flyway.version>12.11.0</flyway.version>
-    <go.version>1.26.8</go.version>
+    <go.version>1.27.5</go.version>
+    <!-- Must be a release that runs on a standard JDK 25, because .ci/graalvm assembles a toolchain from it. -->
     <graalvm.version>25.0.2</graalvm.version>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Must use the same minor version of JGroups as this project. -->
-    <infinispan.version>16.3.1</infinispan.version>
-    <!-- Only javac reads these annotations, so their version need not match. -->
-    <infinispan-annotations.version>16.0.15</infinispan-annotations.version>
+    <infinispan.version>16.3.3</infinispan.version>
     <!-- Later lines need newer annotations than Spring Boot 3.5 and Quarkus 3.33 allow. -->
     <jackson.version>3.1.9</jackson.version>
     <jackson2.version>2.21.9</jackson2.version>
-    <javalin.version>7.2.3</javalin.version>
+    <javalin.version>7.3.0</javalin.version>
     <jazzer.version>0.30.0</jazzer.version>
     <!-- Must be a patch release of the Jetty version that Javalin uses. -->
-    <jetty.version>12.1.15</jetty.version>
+    <jetty.version>12.1.16</jetty.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <jgroups.version>5.5.7.Final</jgroups.version>
+    <jgroups.version>5.5.9.Final</jgroups.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
-    <keycloak.version>26.7.3</keycloak.version>
+    <keycloak.version>26.8.4</keycloak.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mashona.version>1.1.0</mashona.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <mongodb.version>5.15.0</mongodb.version>
+    <mongodb.version>5.17.0</mongodb.version>
     <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose.version>10.11.1</nimbus-jose.version>
-    <nimbus-oidc.version>11.39</nimbus-oidc.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <opentest4j.version>1.3.0</opentest4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
-    <!-- The latest version whose driver runs on Debian 12's Node.js 18. -->
-    <playwright.version>1.61.0</playwright.version>
+    <playwright.version>1.66.1</playwright.version>
     <postgresql.version>42.7.15</postgresql.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <record-builder.version>52</record-builder.version>
-    <zxing.version>3.5.4</zxing.version>
+    <zxing.version>3.6.0</zxing.version>
     <!-- Must match Jetty's Servlet API version. -->
     <servlet.version>6.0.0</servlet.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <spring-boot.version>4.2.1</spring-boot.version>
-    <surefire.version>3.6.1</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- Must match Spring Boot's version. -->
     <tomcat.version>11.0.30</tomcat.version>
-    <vertx.version>5.0.10</vertx.version>
+    <vertx.version>5.2.5</vertx.version>
   </properties>
 
   <dependencyManagement>
@@ -533,7 +532,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -566,7 +565,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>toolchain</id>
@@ -576,10 +575,11 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
+                  <message>Building needs JDK 25 or newer. Set JAVA_HOME to one. The jars also run on Java 17.</message>
                 </requireJavaVersion>
                 <bannedDependencies>
                   <excludes>
@@ -638,7 +638,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -657,7 +657,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.version}</version>
         <configuration>
-          <jvm>${fabric.test.java}</jvm>
+          <jvm>${fabric.test.jdk}/bin/java</jvm>
           <!-- Tests use the internals of other modules. ModulePathTest covers the module path. -->
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
@@ -669,6 +669,7 @@
           <!-- Results must not depend on the terminal or environment that Maven runs in. -->
           <excludedEnvironmentVariables>NO_COLOR,FABRIC_TOKEN</excludedEnvironmentVariables>
           <environmentVariables>
+            <JAVA_HOME>${fabric.test.jdk}</JAVA_HOME>
             <TERM>xterm</TERM>
           </environmentVariables>
           <systemPropertyVariables>
@@ -679,7 +680,7 @@
       <plugin>
         <groupId>org.jacoco</groupId>
         <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.15</version>
+        <version>0.8.16</version>
         <configuration>
           <propertyName>jacoco.argLine</propertyName>
           <includes>
@@ -705,7 +706,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <executions>
           <execution>
             <id>sources</id>
@@ -842,7 +843,7 @@
           <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
-            <version>0.27.0</version>
+            <version>1.1.0</version>
             <configuration>
               <parameter>
                 <!-- The API for which docs/reference/java-compatibility.md guarantees compatibility. -->

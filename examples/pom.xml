@@ -32,7 +32,7 @@
     <dependency>
       <groupId>org.infinispan</groupId>
       <artifactId>infinispan-component-annotations</artifactId>
-      <version>${infinispan-annotations.version}</version>
+      <version>${infinispan.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

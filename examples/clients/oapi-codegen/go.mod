@@ -1,5 +1,5 @@
 module example
 
-go 1.26
+go 1.27
 
-require github.com/oapi-codegen/runtime v1.10.1
+require github.com/oapi-codegen/runtime v1.11.1

@@ -26,12 +26,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A headless Chromium browser for Playwright tests. It uses the Debian packages {@code chromium-headless-shell} and
- * {@code nodejs}.
+ * A headless Chromium browser for Playwright tests. It uses the Debian package {@code chromium-headless-shell}, and
+ * Node.js from the PATH.
  */
 final class HeadlessBrowser implements AutoCloseable {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium-headless-shell");
-    private static final Path NODE = Path.of("/usr/bin/node");
     /** The directory for the unpacked Playwright driver. Each process has its own, so parallel tests do not clash. */
     private static final Path DRIVER_DIR =
             Path.of("target", "playwright-" + ProcessHandle.current().pid());
@@ -81,17 +80,15 @@ final class HeadlessBrowser implements AutoCloseable {
     }
 
     private static Browser launch(BrowserType.LaunchOptions options) {
-        for (Path program : List.of(CHROMIUM, NODE)) {
-            if (!Files.isExecutable(program)) {
-                throw new AssertionError("this test requires " + program);
-            }
+        if (!Files.isExecutable(CHROMIUM)) {
+            throw new AssertionError("this test requires " + CHROMIUM);
         }
         if (!Files.exists(DRIVER_DIR)) {
             unpackDriver();
         }
         System.setProperty("playwright.cli.dir", DRIVER_DIR.toAbsolutePath().toString());
         Playwright playwright = Playwright.create(new Playwright.CreateOptions()
-                .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", NODE.toString(), "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+                .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", "node", "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         return playwright.chromium().launch(options.setExecutablePath(CHROMIUM).setHeadless(true));
     }
 

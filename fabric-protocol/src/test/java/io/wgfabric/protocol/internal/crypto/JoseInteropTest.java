@@ -34,8 +34,7 @@ import tools.jackson.databind.JsonNode;
 @Timeout(180)
 @Tag("api")
 class JoseInteropTest {
-    /** The npm package of the JOSE library. This is its last major version that runs on Debian 12's Node.js 18. */
-    private static final String LIBRARY = "jose@5.10.0";
+    private static final String LIBRARY = "jose@6.3.3";
 
     private static final Path WORK_DIRECTORY = Path.of("target", "jose");
     private static final ClusterId CLUSTER = ClusterId.of(1);
