@@ -39,7 +39,7 @@ func newTestNetwork(t testing.TB) *network {
 }
 
 func dialTestListener(t testing.TB, n *network) net.Conn {
-	caller, err := gonet.DialTCP(n.stack, tcpip.FullAddress{Addr: fromAddr(n.config.Load().Addresses[0]), Port: 80}, ipv4.ProtocolNumber)
+	caller, err := gonet.DialTCP(n.stack, tcpip.FullAddress{Addr: n.config.Load().Addresses[0], Port: 80}, ipv4.ProtocolNumber)
 	require(t, err)
 	return caller
 }

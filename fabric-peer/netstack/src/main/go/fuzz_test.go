@@ -69,9 +69,9 @@ func FuzzPacket(f *testing.F) {
 	member := netip.MustParseAddr("10.0.0.2")
 	for _, protocol := range []uint8{1, 6, 17, 44, 58} {
 		v4, v6 := make(header.IPv4, 64), make(header.IPv6, 64)
-		v4.Encode(&header.IPv4Fields{TotalLength: 64, Protocol: protocol, SrcAddr: fromAddr(member)})
+		v4.Encode(&header.IPv4Fields{TotalLength: 64, Protocol: protocol, SrcAddr: member})
 		v4.Payload()[0] = byte(header.ICMPv4Echo)
-		v6.Encode(&header.IPv6Fields{PayloadLength: 24, SrcAddr: fromAddr(netip.MustParseAddr("fd00::2"))})
+		v6.Encode(&header.IPv6Fields{PayloadLength: 24, SrcAddr: netip.MustParseAddr("fd00::2")})
 		v6.SetNextHeader(protocol)
 		f.Add([]byte(v4))
 		f.Add([]byte(v6))
@@ -91,7 +91,7 @@ func FuzzPacket(f *testing.F) {
 
 		if ip := header.IPv4(data); n.accepts(data) && ip.IsValid(len(data)) {
 			isPing := ip.Protocol() == 1 && ip.FragmentOffset() == 0 && header.ICMPv4(ip.Payload()).Type() == header.ICMPv4Echo
-			if isPing && !covers(n.config.Load().Access.Pools, toAddr(ip.SourceAddress())) {
+			if isPing && !covers(n.config.Load().Access.Pools, ip.SourceAddress()) {
 				t.Error("a ping passed without a rule")
 			}
 		}

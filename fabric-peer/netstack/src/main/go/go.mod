@@ -1,13 +1,13 @@
 module wgfabric.io/netstack
 
-go 1.27.0
+go 1.27.4
 
 require (
 	github.com/hashicorp/golang-lru/v2 v2.0.7
 	github.com/shirou/gopsutil/v4 v4.26.12
 	golang.org/x/sys v0.51.0
 	golang.zx2c4.com/wireguard v0.0.0-20261024220952-b3bc704ef0ee
-	gvisor.dev/gvisor v0.0.0-20260915211658-a6f909f08a72
+	gvisor.dev/gvisor v0.0.0-20261224034646-b1507870c4d3
 )
 
 require (

@@ -111,7 +111,7 @@ func newNetwork(budgetBytes int) (*network, error) {
 	// These handlers get the packets that belong to no socket. A denied SYN or datagram gets no response.
 	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, tcp.NewForwarder(n.stack, minReceiveBytes, 2*n.budget.connections.capacity, n.onSYN).HandlePacket)
 	n.stack.SetTransportProtocolHandler(udp.ProtocolNumber, func(id stack.TransportEndpointID, _ *stack.PacketBuffer) bool {
-		return !n.admit(attempt{flow: inboundFlow("udp", toAddr(id.RemoteAddress), id.LocalPort), clientPort: id.RemotePort})
+		return !n.admit(attempt{flow: inboundFlow("udp", id.Remote.Addr(), id.Local.Port()), clientPort: id.Remote.Port()})
 	})
 	return n, toError(n.stack.CreateNIC(nic, n))
 }
@@ -136,19 +136,18 @@ func (n *network) configure(next *config, sequence int64) error {
 	var errs []error
 	for _, address := range previous.Addresses {
 		if !slices.Contains(next.Addresses, address) {
-			errs = append(errs, toError(n.stack.RemoveAddress(nic, fromAddr(address))))
+			errs = append(errs, toError(n.stack.RemoveAddress(nic, address)))
 		}
 	}
 	for _, address := range next.Addresses {
 		if !slices.Contains(previous.Addresses, address) {
-			added := tcpip.ProtocolAddress{Protocol: familyOf(address), AddressWithPrefix: fromAddr(address).WithPrefix()}
+			added := tcpip.ProtocolAddress{Protocol: familyOf(address), AddressWithPrefix: netip.PrefixFrom(address, address.BitLen())}
 			errs = append(errs, toError(n.stack.AddProtocolAddress(nic, added, stack.AddressProperties{})))
 		}
 	}
 	var routes []tcpip.Route
 	for _, route := range next.Routes {
-		prefix := tcpip.AddressWithPrefix{Address: fromAddr(route.Destination.Addr()), PrefixLen: route.Destination.Bits()}
-		routes = append(routes, tcpip.Route{Destination: prefix.Subnet(), NIC: nic, MTU: route.MTU})
+		routes = append(routes, tcpip.Route{Destination: route.Destination.Masked(), NIC: nic, MTU: route.MTU})
 	}
 	n.stack.SetRouteTable(routes)
 
@@ -224,9 +223,9 @@ func (n *network) statistics() map[string]any {
 
 func destinationOf(packet []byte) netip.Addr {
 	if header.IPVersion(packet) == header.IPv4Version {
-		return toAddr(header.IPv4(packet).DestinationAddress())
+		return header.IPv4(packet).DestinationAddress()
 	}
-	return toAddr(header.IPv6(packet).DestinationAddress())
+	return header.IPv6(packet).DestinationAddress()
 }
 
 func familyOf(address netip.Addr) tcpip.NetworkProtocolNumber {
@@ -234,13 +233,6 @@ func familyOf(address netip.Addr) tcpip.NetworkProtocolNumber {
 		return ipv4.ProtocolNumber
 	}
 	return ipv6.ProtocolNumber
-}
-
-func fromAddr(address netip.Addr) tcpip.Address { return tcpip.AddrFromSlice(address.AsSlice()) }
-
-func toAddr(address tcpip.Address) netip.Addr {
-	converted, _ := netip.AddrFromSlice(address.AsSlice())
-	return converted
 }
 
 func toError(err tcpip.Error) error {

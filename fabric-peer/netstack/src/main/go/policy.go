@@ -87,7 +87,7 @@ func (n *network) admit(a attempt) bool {
 // reassembly. The stack acts on ICMP by itself and trusts any sender, so only allowed pings and plausible path MTUs pass.
 // WireGuard has checked the IP version, the total length and the source address.
 func (n *network) accepts(packet []byte) bool {
-	var source tcpip.Address
+	var source netip.Addr
 	var protocol tcpip.TransportProtocolNumber
 	var payload []byte
 	var offset int
@@ -99,10 +99,9 @@ func (n *network) accepts(packet []byte) bool {
 			protocol, payload, offset = fragment.TransportProtocol(), fragment.Payload(), 8*int(fragment.FragmentOffset())
 		}
 	}
-	from := toAddr(source)
-	isV4, isV6 := from.Is4() && protocol == header.ICMPv4ProtocolNumber, from.Is6() && protocol == header.ICMPv6ProtocolNumber
+	isV4, isV6 := source.Is4() && protocol == header.ICMPv4ProtocolNumber, source.Is6() && protocol == header.ICMPv6ProtocolNumber
 	switch v4, v6 := header.ICMPv4(payload), header.ICMPv6(payload); {
-	case from.Is4In6():
+	case source.Is4In6():
 		// The JVM would take it for the IPv4 address of another node.
 		return false
 	case !isV4 && !isV6:
@@ -110,7 +109,7 @@ func (n *network) accepts(packet []byte) bool {
 	case offset+len(payload) > maxICMPBytes || offset+len(payload) < header.ICMPv4MinimumSize:
 		return false
 	case offset > 0 || isV4 && v4.Type() == header.ICMPv4Echo || isV6 && v6.Type() == header.ICMPv6EchoRequest:
-		return n.admit(attempt{flow: inboundFlow("icmp", from, 0)})
+		return n.admit(attempt{flow: inboundFlow("icmp", source, 0)})
 	case isV4:
 		return v4.Type() == header.ICMPv4DstUnreachable && v4.Code() == header.ICMPv4FragmentationNeeded && v4.MTU() >= minMTU
 	default:

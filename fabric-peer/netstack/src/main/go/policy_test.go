@@ -84,7 +84,7 @@ func TestOnlyAllowedPingsAndPathMTUsReachTheStack(t *testing.T) {
 		{"10.0.0.2", header.ICMPv4DstUnreachable, header.ICMPv4FragmentationNeeded, minMTU - 1, false},
 	} {
 		ip := make(header.IPv4, 64)
-		ip.Encode(&header.IPv4Fields{TotalLength: 64, Protocol: 1, SrcAddr: fromAddr(netip.MustParseAddr(test.source))})
+		ip.Encode(&header.IPv4Fields{TotalLength: 64, Protocol: 1, SrcAddr: netip.MustParseAddr(test.source)})
 		message := header.ICMPv4(ip.Payload())
 		message.SetType(test.kind)
 		message.SetCode(test.code)

@@ -41,8 +41,7 @@ type stream struct {
 }
 
 func (n *network) newStream(events *waiter.Queue, endpoint tcpip.Endpoint, remote netip.AddrPort, h holder, opened time.Time) *stream {
-	id := endpoint.Info().(*stack.TransportEndpointInfo).ID
-	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
+	local := endpoint.Info().(*stack.TransportEndpointInfo).ID.Local
 	keepAlive(endpoint, userTimeout/2)
 	receive, send := n.budget.newBuffers(endpoint, h)
 	return &stream{gonet.NewTCPConn(events, endpoint), endpoint, local, remote, h.flow, opened, receive, send, n.trafficRecorder(h.flow)}
@@ -122,21 +121,20 @@ func (n *network) isListening(port uint16) bool {
 // share gets no response, so that it retries as it would with a full backlog.
 func (n *network) onSYN(request *tcp.ForwarderRequest) {
 	id, opened := request.ID(), time.Now()
-	remote := netip.AddrPortFrom(toAddr(id.RemoteAddress), id.RemotePort)
-	h := n.config.Load().holderOf(inboundFlow("tcp", remote.Addr(), id.LocalPort))
-	if !n.admit(attempt{flow: h.flow, clientPort: id.RemotePort}) {
+	h := n.config.Load().holderOf(inboundFlow("tcp", id.Remote.Addr(), id.Local.Port()))
+	if !n.admit(attempt{flow: h.flow, clientPort: id.Remote.Port()}) {
 		request.Complete(false)
 		return
 	}
-	serverPath, isExposed := n.config.Load().Servers[id.LocalPort]
-	if isClosed := !n.isListening(id.LocalPort); isClosed || !n.budget.connections.acquire(h, 1) {
+	serverPath, isExposed := n.config.Load().Servers[id.Local.Port()]
+	if isClosed := !n.isListening(id.Local.Port()); isClosed || !n.budget.connections.acquire(h, 1) {
 		request.Complete(isClosed)
 		return
 	}
 	var server client
 	if isExposed {
 		// Connect first, so that a caller is refused while the server is down, and can try another one.
-		conn, err := dialServer(serverPath, describe(netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort), remote, opened))
+		conn, err := dialServer(serverPath, describe(id.Local, id.Remote, opened))
 		if err != nil {
 			n.budget.connections.release(h, 1)
 			request.Complete(!errors.Is(err, syscall.EAGAIN))
@@ -152,7 +150,7 @@ func (n *network) onSYN(request *tcp.ForwarderRequest) {
 		n.budget.connections.release(h, 1)
 		return
 	}
-	s := n.newStream(&events, endpoint, remote, h, opened)
+	s := n.newStream(&events, endpoint, id.Remote, h, opened)
 	if isExposed {
 		n.track(s)
 		s.pipeUnframed(server)
@@ -243,7 +241,7 @@ func (n *network) dial(c client, events *waiter.Queue, remote netip.AddrPort) (t
 	entry, completed := waiter.NewChannelEntry(waiter.WritableEvents)
 	events.EventRegister(&entry)
 	defer events.EventUnregister(&entry)
-	err = endpoint.Connect(tcpip.FullAddress{Addr: fromAddr(remote.Addr()), Port: remote.Port()})
+	err = endpoint.Connect(tcpip.FullAddress{Addr: remote.Addr(), Port: remote.Port()})
 	if _, isPending := err.(*tcpip.ErrConnectStarted); isPending && c.await(completed) {
 		err = endpoint.LastError()
 	}
@@ -387,7 +385,7 @@ func (n *network) sending(ports []uint16) []stack.TransportEndpoint {
 	return slices.DeleteFunc(n.stack.RegisteredEndpoints(), func(endpoint stack.TransportEndpoint) bool {
 		connection, isTCP := endpoint.(*tcp.Endpoint)
 		return !isTCP || !slices.Contains(states, connection.EndpointState()) ||
-			ports != nil && !slices.Contains(ports, connection.Info().(*stack.TransportEndpointInfo).ID.LocalPort)
+			ports != nil && !slices.Contains(ports, connection.Info().(*stack.TransportEndpointInfo).ID.Local.Port())
 	})
 }
 
