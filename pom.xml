@@ -758,8 +758,8 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
-                <!-- Error Prone does not recognize the Javadoc of an open module. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-sources/.*|module-info.java) -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+                <!-- Error Prone does not recognize the Javadoc of an open module. Long templates are easier to read as constants. -->
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-sources/.*|module-info.java) -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.children="append">
                 <path>

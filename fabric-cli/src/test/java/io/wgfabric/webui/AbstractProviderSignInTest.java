@@ -1,6 +1,7 @@
 package io.wgfabric.webui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -133,8 +134,7 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
     /** Runs the login command of the sign-in page and confirms it in a browser. */
     private String signInTerminal(String user) {
         Page page = open();
-        String[] arguments = page.locator(".joinline")
-                .textContent()
+        String[] arguments = requireNonNull(page.locator(".joinline").textContent())
                 .replaceFirst("^fabric ", "")
                 .split(" ", -1);
         StringWriter output = new StringWriter();

@@ -1,6 +1,7 @@
 package io.wgfabric.webui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.Page;
@@ -60,7 +61,8 @@ abstract class BrowserTestBase {
 
     /** Checks the page with axe-core, and saves a screenshot under this name. */
     void assertAccessible(String name) {
-        var display = new HeadlessBrowser.DisplayProfile(page.viewportSize().width, page.viewportSize().height, false);
+        var viewport = requireNonNull(page.viewportSize());
+        var display = new HeadlessBrowser.DisplayProfile(viewport.width, viewport.height, false);
         assertEquals(List.of(), AccessibilityTest.inspect(page, display, name));
     }
 

@@ -212,7 +212,7 @@ class CommonTasksBrowserTest {
         for (int width : new int[] {2560, 1360, 1240, 1100, 900, 768, 360}) {
             page.setViewportSize(width, 900);
             Object overflowing = page.evaluate(OVERFLOW_SCRIPT);
-            if (!overflowing.equals("")) {
+            if (!"".equals(overflowing)) {
                 overflows.add(page.url() + " at " + width + ": " + overflowing);
             }
         }

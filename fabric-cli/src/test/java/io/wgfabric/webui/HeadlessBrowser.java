@@ -1,5 +1,7 @@
 package io.wgfabric.webui;
 
+import static java.util.Objects.requireNonNull;
+
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
@@ -157,7 +159,7 @@ final class HeadlessBrowser implements AutoCloseable {
     /** Returns the serious and critical violations that axe-core finds on a page, one line each. */
     static List<String> accessibilityViolations(Page page) {
         // The page's CSP blocks injected scripts, but does not apply to the driver.
-        if (page.evaluate("() => typeof axe").equals("undefined")) {
+        if ("undefined".equals(page.evaluate("() => typeof axe"))) {
             page.evaluate("() => {\n" + axeScript() + "\n}");
         }
         Object violations = page.evaluate("""
@@ -165,7 +167,8 @@ final class HeadlessBrowser implements AutoCloseable {
                   .filter((each) => ["serious", "critical"].includes(each.impact))
                   .flatMap((each) => each.nodes.map((node) => `${each.id} (${each.impact}): ${node.html.slice(0, 200)}: ${node.failureSummary}`))
                 """);
-        return ((List<?>) violations).stream().map(String::valueOf).toList();
+        return ((List<?>) requireNonNull(violations))
+                .stream().map(String::valueOf).toList();
     }
 
     @Override

@@ -5,6 +5,7 @@ import static io.wgfabric.webui.BrowserTestActions.button;
 import static io.wgfabric.webui.BrowserTestActions.heading;
 import static io.wgfabric.webui.BrowserTestActions.navigate;
 import static io.wgfabric.webui.BrowserTestActions.row;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.Locator;
@@ -71,7 +72,7 @@ class PageLayoutTest extends BrowserTestBase {
                     "() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))");
             String file = name.toLowerCase(Locale.ROOT).replace(' ', '-') + "-" + width + ".png";
             page.screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(SCREENSHOTS.resolve(file)));
-            ((List<?>) page.evaluate(LAYOUT_SCRIPT)).forEach(fault -> faults.add(file + ": " + fault));
+            ((List<?>) requireNonNull(page.evaluate(LAYOUT_SCRIPT))).forEach(fault -> faults.add(file + ": " + fault));
         }
     }
 
@@ -205,8 +206,8 @@ class PageLayoutTest extends BrowserTestBase {
         MAX_AUDIT_HEIGHTS.forEach((width, limit) -> {
             page.setViewportSize(width, 800);
             Locator rows = page.locator("tbody tr");
-            double height =
-                    rows.nth(AUDIT_ENTRIES).boundingBox().y - rows.first().boundingBox().y;
+            double height = requireNonNull(rows.nth(AUDIT_ENTRIES).boundingBox()).y
+                    - requireNonNull(rows.first().boundingBox()).y;
             String measured =
                     AUDIT_ENTRIES + " audit entries take " + Math.round(height) + " pixels at a width of " + width;
             System.out.println(measured);

@@ -48,6 +48,7 @@ final class BootCompatibility {
     }
 
     /** Implements a functional interface with a function of its arguments. */
+    @SuppressWarnings("ReferenceEquality") // A proxy has no state to compare.
     static Object implement(Class<?> type, Function<Object[], Object> function) {
         return Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> switch (method.getName()) {

@@ -92,7 +92,7 @@ class ReconcileLoopTest {
     private Agent agent;
 
     /** The calls of a reconcile pass to WireGuard and the host. */
-    private enum Step {
+    enum Step {
         READ_COUNTERS,
         READ_WIREGUARD,
         OBSERVE_HOST,

@@ -86,6 +86,7 @@ public final class Address implements Comparable<Address> {
     }
 
     /** Returns this address with all but the first {@code length} bits cleared. */
+    @SuppressWarnings("ReferenceEquality") // The bytes are copied only if they change.
     Address masked(int length) {
         byte[] masked = bytes;
         for (int i = length / Byte.SIZE; i < bytes.length; i++) {

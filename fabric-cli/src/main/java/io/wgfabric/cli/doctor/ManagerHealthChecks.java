@@ -247,7 +247,7 @@ final class ManagerHealthChecks {
             findings.add(failed(STATE_CHECK, "the cluster has no leader and cannot commit changes", remedy));
         }
         findings.addAll(checkDigests(responding));
-        return findings;
+        return List.copyOf(findings);
     }
 
     /** Warns of a cluster with exactly two voters, and of missing connections between running managers. */

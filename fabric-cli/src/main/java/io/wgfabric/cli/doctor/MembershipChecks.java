@@ -101,7 +101,7 @@ final class MembershipChecks {
             checkEpoch(netmap, cluster, reports).ifPresent(findings::add);
             checkExitNode(netmap).ifPresent(findings::add);
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     /**

@@ -149,6 +149,6 @@ public final class SyncSecretsCommand implements Callable<Integer> {
                 }
             });
         }
-        return errors;
+        return List.copyOf(errors);
     }
 }

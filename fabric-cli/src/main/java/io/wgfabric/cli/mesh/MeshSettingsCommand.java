@@ -48,7 +48,7 @@ public final class MeshSettingsCommand {
     }
 
     /** An on/off option value. Picocli would treat a boolean as a flag without a value. */
-    private enum Toggle {
+    enum Toggle {
         ON,
         OFF
     }

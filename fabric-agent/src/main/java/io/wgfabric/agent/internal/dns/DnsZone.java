@@ -304,7 +304,7 @@ final class DnsZone {
     List<Endpoint> upstream(Name name) {
         return upstreams.entrySet().stream()
                 .filter(rule -> name.subdomain(rule.getKey()) && (!owns(name) || owns(rule.getKey())))
-                .max(Comparator.comparing(rule -> rule.getKey().labels()))
+                .max(Comparator.comparingInt(rule -> rule.getKey().labels()))
                 .map(Map.Entry::getValue)
                 .orElse(List.of());
     }

@@ -96,7 +96,7 @@ public final class InProcessResolver {
                             : ": no such node or DNS record, and no service with a healthy replica;"
                                     + " see 'fabric node list' and 'fabric service list'"));
         }
-        return addresses;
+        return List.copyOf(addresses);
     }
 
     /** Returns whether the cluster itself is responsible for a name. Sends no query. */

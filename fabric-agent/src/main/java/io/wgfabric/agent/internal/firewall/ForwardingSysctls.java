@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -71,7 +72,7 @@ final class ForwardingSysctls {
                 selected.add(name);
             }
         }
-        return selected;
+        return Collections.unmodifiableSet(selected);
     }
 
     void enable(String name) throws IOException {

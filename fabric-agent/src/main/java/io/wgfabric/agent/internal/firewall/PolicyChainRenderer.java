@@ -152,8 +152,8 @@ final class PolicyChainRenderer {
     private Chain dispatchByPort(List<FilterRule> rules) {
         Set<Prefix> allPortsClients = new TreeSet<>();
         Map<PortRange, Set<Prefix>> clientsByPorts = new TreeMap<>(Comparator.comparing(PortRange::protocol)
-                .thenComparing(PortRange::first)
-                .thenComparing(PortRange::last));
+                .thenComparingInt(PortRange::first)
+                .thenComparingInt(PortRange::last));
         for (FilterRule rule : rules) {
             if (rule.ports() == null) {
                 allPortsClients.addAll(rule.from());

@@ -19,12 +19,11 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -84,7 +83,7 @@ final class HttpRelayStream {
                 return thread;
             });
 
-    private final Set<CompletableFuture<?>> exchanges = new HashSet<>();
+    private final List<CompletableFuture<?>> exchanges = new ArrayList<>();
     private final Deque<ByteBuffer> queued = new ArrayDeque<>();
     private final ByteBuf chunk = Unpooled.buffer(0);
     private @Nullable Download download;

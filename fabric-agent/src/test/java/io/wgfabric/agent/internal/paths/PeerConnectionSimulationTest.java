@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PeerConnectionSimulationTest {
     private static final int SEEDS = 300;
 
-    private enum Network {
+    enum Network {
         OPEN,
         TWO_NATS,
         RELAY_ONLY,

@@ -69,7 +69,7 @@ public final class JavaAdvice {
         String text = error;
         // The longest first, because one contains another.
         for (String option : OPTIONS.keySet().stream()
-                .sorted(Comparator.comparing(String::length).reversed())
+                .sorted(Comparator.comparingInt(String::length).reversed())
                 .toList()) {
             text = text.replace(option, OPTIONS.get(option));
         }

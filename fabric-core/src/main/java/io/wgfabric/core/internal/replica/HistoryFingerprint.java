@@ -64,6 +64,6 @@ record HistoryFingerprint(Revision revision, Bytes hash) {
             in.get(hash);
             fingerprints.add(new HistoryFingerprint(new Revision(revision), Bytes.of(hash)));
         }
-        return fingerprints;
+        return List.copyOf(fingerprints);
     }
 }

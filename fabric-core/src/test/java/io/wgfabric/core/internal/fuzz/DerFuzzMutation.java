@@ -143,7 +143,7 @@ final class DerFuzzMutation implements FuzzMutation {
             offset += length;
             elements.add(element);
         }
-        return elements;
+        return List.copyOf(elements);
     }
 
     private static void write(DerElement element, ByteArrayOutputStream out) {

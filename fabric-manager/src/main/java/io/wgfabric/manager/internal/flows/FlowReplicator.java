@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,7 +63,7 @@ final class FlowReplicator {
     private final Supplier<Set<String>> connected;
     private final Consumer<byte[]> broadcast;
     private final Map<String, Peer> peers = new HashMap<>();
-    private final Map<CompletableFuture<Void>, FlowCursor> unacknowledged = new HashMap<>();
+    private final IdentityHashMap<CompletableFuture<Void>, FlowCursor> unacknowledged = new IdentityHashMap<>();
     private boolean fetching;
 
     /** Whether the last fetched page left this manager behind. */

@@ -75,6 +75,6 @@ final class StateHistory {
                 i--) {
             result.add(known.get(i - 1));
         }
-        return result;
+        return List.copyOf(result);
     }
 }
