@@ -97,9 +97,9 @@ func (b *budget) shrinkIdle(now time.Time) {
 
 // receiveMemory returns the bytes that an endpoint's received segments occupy. The stack's API omits those that are out
 // of order, so this reads a private field.
-func receiveMemory(endpoint tcpip.Endpoint) int32 {
+func receiveMemory(endpoint tcpip.Endpoint) int64 {
 	field := reflect.ValueOf(endpoint).Elem().FieldByName("rcvMemUsed")
-	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Interface().(*atomicbitops.Int32).Load()
+	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Interface().(*atomicbitops.Int64).Load()
 }
 
 // socketBuffer controls the size of a connection's send or receive buffer.

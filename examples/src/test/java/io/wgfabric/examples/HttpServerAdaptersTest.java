@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the manager API on the JDK HTTP server, Tomcat, its own Jetty and Javalin. */
 @Timeout(120)
 class HttpServerAdaptersTest {
-    private enum ServerType {
+    enum ServerType {
         JDK,
         TOMCAT,
         JETTY,

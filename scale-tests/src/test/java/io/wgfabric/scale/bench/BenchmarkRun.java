@@ -59,6 +59,7 @@ final class BenchmarkRun implements AutoCloseable {
         System.out.println(format(format, arguments));
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation would be a dependency for one method.
     static String format(String format, Object... arguments) {
         return String.format(Locale.ROOT, format, arguments);
     }

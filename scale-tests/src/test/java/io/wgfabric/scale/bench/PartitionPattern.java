@@ -53,7 +53,7 @@ record PartitionPattern(List<Link> cut) {
                 numberings.add(numbering);
             }
         }
-        return numberings;
+        return List.copyOf(numberings);
     }
 
     private int bits(List<Link> links, List<Integer> numbers) {

@@ -21,7 +21,7 @@ final class IdentityWriteOperations {
     private IdentityWriteOperations() {}
 
     /** An operation that is checked by its outcome. */
-    private interface IdentityOperation extends ChaosWriteOperation {
+    interface IdentityOperation extends ChaosWriteOperation {
         /** A response about a node that has been removed since does not show the original outcome. */
         @Override
         default String idempotentResult(ApiResponse response) {
@@ -42,7 +42,7 @@ final class IdentityWriteOperations {
     }
 
     /** A join whose node can disappear without a request for it, so that it has no history of its own. */
-    private interface IdentityJoin extends IdentityOperation {
+    interface IdentityJoin extends IdentityOperation {
         JoinNode join();
 
         @Override

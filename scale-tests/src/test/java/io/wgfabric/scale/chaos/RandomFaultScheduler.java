@@ -213,7 +213,7 @@ final class RandomFaultScheduler {
                 case SWAP_ADDRESSES, REPLACE_AND_KILL -> 2;
                 default -> minority + 1 + random.nextInt(members.size() - minority);
             };
-            return new LinkedHashSet<>(shuffled.subList(0, count));
+            return Collections.unmodifiableSet(new LinkedHashSet<>(shuffled.subList(0, count)));
         }
         if (affected.size() >= minority) {
             return Set.of();

@@ -111,7 +111,7 @@ class LoadTestReportTest {
                 var interval = (Histogram) reader.nextIntervalHistogram();
                 assertEquals(
                         0, (interval.getStartTimeStamp() - start.toEpochMilli()) % LatencySeries.INTERVAL.toMillis());
-                assertEquals(start.getEpochSecond(), reader.getStartTimeSec(), 0);
+                assertEquals((double) start.getEpochSecond(), reader.getStartTimeSec());
                 merged.add(interval);
                 assertNull(reader.nextIntervalHistogram());
             }
