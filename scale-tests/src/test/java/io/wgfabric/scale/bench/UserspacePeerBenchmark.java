@@ -34,7 +34,7 @@ import java.util.TreeMap;
  * without {@code --userspace}. Requires root, Go, nftables and wireguard-tools.
  */
 public final class UserspacePeerBenchmark {
-    private static final Path GO_MODULE = Path.of("../fabric-peer/netstack/src/main/go");
+    private static final Path GO_MODULE = Path.of("src/netstack-baseline");
     private static final Address BASELINE = Address.parse("192.168.77.2");
     private static final Address BASELINE_CLIENT = Address.parse("192.168.77.1");
 
@@ -123,7 +123,7 @@ public final class UserspacePeerBenchmark {
         BenchmarkRun.print("Building the bare program");
         Path program = run.workDirectory().resolve("baseline");
         List<String> build =
-                ExternalCommandRunner.args("go", "build", "-C", GO_MODULE, "-trimpath", "-o", program, "./baseline");
+                ExternalCommandRunner.args("go", "build", "-C", GO_MODULE, "-trimpath", "-o", program, ".");
         ExternalCommandRunner.Result built =
                 ExternalCommandRunner.run(Duration.ofMinutes(10), Map.of("CGO_ENABLED", "0"), build);
         if (!built.ok()) {

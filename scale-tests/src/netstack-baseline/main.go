@@ -1,5 +1,7 @@
 // Command baseline is the bare wireguard-go netstack program that UserspacePeerBenchmark compares with. It is not shipped.
 //
+// It is a module of its own, because wireguard-go's netstack package does not compile with the helper's newer gVisor.
+//
 // Its arguments are an address and a UAPI configuration file. It discards data on TCP port 9 (RFC 863), and sends
 // data without end on port 19.
 package main
