@@ -240,6 +240,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
                 reporter.signIn(),
                 reporter.filterStatus().warning(),
                 reporter.reconcileError(),
+                reporter.rejection(),
                 paths.lastReport());
     }
 

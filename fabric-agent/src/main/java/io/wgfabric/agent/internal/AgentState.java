@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
  * @param signIn the sign-in of the node's owner; null if it is unknown or the node does not expire
  * @param filterWarning why the packet filter is not installed, and the consequence; null if it is
  * @param reconcileError why the netmap is not completely applied and stored; null if it is
+ * @param rejection why the managers reject the node's heartbeats; null if they do not
  */
 public record AgentState(
         @Nullable Exclusion exclusion,
         @Nullable SignInStatus signIn,
         @Nullable String filterWarning,
         @Nullable String reconcileError,
+        @Nullable String rejection,
         PathReport paths) {
     /** Stands in for the state of an agent that is stopped or does not respond. */
-    public static final AgentState UNKNOWN = new AgentState(null, null, null, null, PathReport.INITIAL);
+    public static final AgentState UNKNOWN = new AgentState(null, null, null, null, null, PathReport.INITIAL);
 }

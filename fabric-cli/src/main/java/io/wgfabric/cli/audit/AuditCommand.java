@@ -270,14 +270,12 @@ public final class AuditCommand extends AbstractApiCommand {
         if (wide) {
             header.addAll(List.of("ACTOR-ID", "SUBJECT-ID", "REVISION", "REQUEST", "MANAGER"));
         }
-        // Each log numbers its own entries.
-        boolean hasBothLogs =
-                entries.stream().map(AuditEntryInfo::nodeLog).distinct().count() > 1;
         TextTable table = TextTable.of(header);
         for (AuditEntryInfo entry : entries) {
             String actor = AuditEntry.of(entry).actorLabel();
             String subject = AuditEntry.of(entry).subjectLabel();
-            String number = (hasBothLogs && entry.nodeLog() ? "node:" : "") + entry.number();
+            // Each log numbers its own entries.
+            String number = (entry.nodeLog() ? "node:" : "") + entry.number();
             List<Object> row = new ArrayList<>(List.of(number, entry.time(), actor));
             Stream.of(entry.actor().remoteAddress(), entry.action(), subject, entry.outcome(), entry.detail())
                     .forEach(cell -> row.add(TableCellFormatter.text(cell)));

@@ -209,6 +209,8 @@ final class Doctor {
                 add(checkUserspaceAgent(new AgentApiClient(node), installation.startCommand()));
             }
             AgentState agent = new AgentApiClient(node).state();
+            Optional.ofNullable(agent.rejection())
+                    .ifPresent(error -> add(DiagnosticResult.failed("agent", "a manager rejects this node", error)));
             Optional.ofNullable(agent.reconcileError())
                     .ifPresent(error -> add(DiagnosticResult.failed(
                             "agent",

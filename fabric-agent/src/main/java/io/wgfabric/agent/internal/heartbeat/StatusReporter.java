@@ -91,6 +91,7 @@ public final class StatusReporter {
     // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
     private volatile @Nullable SignInStatus signIn;
+    private volatile @Nullable String rejection;
 
     // This field and all that follow are confined to the reporter thread.
     private final PeerStatusSampler sampler = new PeerStatusSampler();
@@ -101,7 +102,6 @@ public final class StatusReporter {
 
     private boolean warnedUnreachable;
     private boolean warnedWrongServer;
-    private boolean warnedTooOld;
     private boolean isReportPending;
     private Instant nextNetworkCheck = Instant.MIN;
     private @Nullable ScheduledFuture<?> nextHeartbeat;
@@ -302,6 +302,18 @@ public final class StatusReporter {
         return filterStatus;
     }
 
+    /** Returns why the managers reject this node's heartbeats until an operator acts, or null if they do not. */
+    public @Nullable String rejection() {
+        return rejection;
+    }
+
+    private void recordRejection(ControlPlaneException failure) {
+        if (rejection == null) {
+            LOGGER.log(Level.ERROR, "A manager rejects the heartbeats of this node: {0}", failure.getMessage());
+        }
+        rejection = failure.getMessage();
+    }
+
     /** Logs a single warning when no manager is reachable. Ignores brief outages, such as a failover. */
     private void warnIfUnreachable(ControlPlaneException failure) {
         Instant last = lastContact == null ? startedAt : lastContact;
@@ -370,14 +382,15 @@ public final class StatusReporter {
             report.send();
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
-            warnIfUnreachable(e);
+            if (e.is(ProblemType.AGENT_TOO_OLD) || e.is(ProblemType.NODE_UNRECOGNIZED)) {
+                recordRejection(e);
+            } else {
+                warnIfUnreachable(e);
+            }
             health.resetIsolation();
             paths.verifyRelays();
             if (e.is(ProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
-            } else if (e.is(ProblemType.AGENT_TOO_OLD) && !warnedTooOld) {
-                LOGGER.log(Level.ERROR, "A manager rejects the heartbeats of this node: {0}", e.getMessage());
-                warnedTooOld = true;
             }
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
@@ -420,6 +433,7 @@ public final class StatusReporter {
         // The new lease may be shorter.
         scheduleHeartbeat(response.lease().renewEvery());
         lastContact = clock.instant();
+        rejection = null;
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }

@@ -169,6 +169,8 @@ public record LocalNodeStatus(
         } else if (agent.signIn() != null && agent.signIn().expiresSoon()) {
             messages.add(agent.signIn().describe() + "; run 'fabric peer login'");
         }
+        Optional.ofNullable(agent.rejection())
+                .ifPresent(error -> messages.add("a manager rejects this node: " + error));
         Optional.ofNullable(agent.reconcileError())
                 .ifPresent(error -> messages.add("the agent cannot apply its configuration: " + error));
         Optional.ofNullable(agent.filterWarning()).ifPresent(messages::add);

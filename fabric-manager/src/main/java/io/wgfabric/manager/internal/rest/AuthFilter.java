@@ -273,10 +273,12 @@ public final class AuthFilter {
 
     /** Adds one to the count of rejected requests. The count is reported in the audit log. */
     public void recordRejection(ApiCallerIdentity caller, String route) {
+        ProblemType reason =
+                caller instanceof ApiCallerIdentity.Anonymous ? ProblemType.UNAUTHENTICATED : ProblemType.NOT_ALLOWED;
         caller.provenIdentity()
                 .ifPresentOrElse(
-                        identity -> rejections.record(route, ProblemType.NOT_ALLOWED, identity),
-                        () -> rejections.record(route, ProblemType.NOT_ALLOWED, caller.remoteAddress()));
+                        identity -> rejections.record(route, reason, identity),
+                        () -> rejections.record(route, reason, caller.remoteAddress()));
     }
 
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */

@@ -270,6 +270,7 @@ class OperatorApiTest extends ManagerTestBase {
         JsonNode latest = get("/v1/audit?limit=1&nodes=true").path("items").get(0);
         assertEquals("record-rejection", latest.path("action").asString());
         assertEquals("GET /v1/nodes", latest.path("subject").asString());
+        assertEquals("unauthenticated", latest.path("outcome").asString());
     }
 
     @Test

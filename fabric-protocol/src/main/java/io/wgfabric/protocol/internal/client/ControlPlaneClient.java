@@ -299,7 +299,8 @@ public final class ControlPlaneClient implements AutoCloseable {
     private static Duration retryDelay(
             ControlPlaneException failure, Backoff backoff, boolean longRetry, Duration remaining) {
         if (!failure.isThrottled()) {
-            return longRetry ? backoff.next() : RETRY_DELAY;
+            // A manager learns of a new node within moments, but never of one that a restore has lost.
+            return longRetry || failure.is(ProblemType.NODE_UNRECOGNIZED) ? backoff.next() : RETRY_DELAY;
         }
         Duration delay = Collections.min(List.of(backoff.next(failure), remaining));
         return Collections.max(List.of(delay, failure.retryAfter()));

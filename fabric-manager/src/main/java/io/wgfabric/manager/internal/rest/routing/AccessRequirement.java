@@ -93,11 +93,7 @@ public enum AccessRequirement {
 
     private static ProblemDetails rejection(Set<AccessRequirement> allowed, ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.Anonymous anonymous) {
-            return ProblemDetails.of(
-                    401,
-                    ProblemType.UNAUTHENTICATED,
-                    (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
-                            + "authenticate with a node certificate from this cluster or an operator credential");
+            return ProblemDetails.of(401, ProblemType.UNAUTHENTICATED, anonymous.explain());
         }
         if (caller instanceof ExpiredNode expired && !expired.node().isQuarantined()) {
             return ProblemDetails.of(

@@ -41,11 +41,12 @@ public sealed interface ApiCallerIdentity {
     static ApiCallerIdentity of(Operator operator, FabricStateView view, String remoteAddress, Instant now) {
         var user = new OperatorUser(operator, remoteAddress);
         String subject = "operator credential " + operator.name();
+        String advice = "; ask an admin for a new one";
         if (view.operator(operator.id()).isEmpty()) {
-            return Anonymous.formerly(user.actor(), subject + " was revoked");
+            return Anonymous.formerly(user.actor(), subject + " was revoked" + advice);
         }
         if (!operator.isValidAt(now)) {
-            return Anonymous.formerly(user.actor(), subject + " expired at " + operator.expires());
+            return Anonymous.formerly(user.actor(), subject + " expired at " + operator.expires() + advice);
         }
         return view.credentialProblem(operator)
                 .<ApiCallerIdentity>map(problem -> Anonymous.formerly(user.actor(), problem.toString()))
@@ -73,6 +74,15 @@ public sealed interface ApiCallerIdentity {
         /** Returns the caller whose credential is authentic, but no longer grants access. */
         public static Anonymous formerly(Actor identity, String reason) {
             return new Anonymous(identity.remoteAddress(), reason, identity);
+        }
+
+        /** Returns the error message. A caller with an authentic credential needs no advice on how to authenticate. */
+        String explain() {
+            String advice = "authenticate with a node certificate from this cluster or an operator credential";
+            if (reason == null) {
+                return advice;
+            }
+            return formerIdentity == null ? reason + "; " + advice : reason;
         }
 
         @Override
