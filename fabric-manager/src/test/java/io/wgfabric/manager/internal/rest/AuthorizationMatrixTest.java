@@ -70,10 +70,14 @@ class AuthorizationMatrixTest {
     void matrixCoversExactlyTheDocumentedRoutes() throws Exception {
         List<String> missing = new ArrayList<>(openApi.routes());
         missing.removeAll(rows().keySet());
+        List<String> proposed = new ArrayList<>();
         for (String route : missing) {
-            fail(route + " has no row; if these statuses are correct, add to permissions.txt:\n"
-                    + formatRow(route, callers.call(route))
-                    + "\nand, if the route has a body, add a sample to requests.txt");
+            proposed.add(formatRow(route, callers.call(route)));
+        }
+        if (!proposed.isEmpty()) {
+            fail("Routes have no row. If these statuses are correct, add them to permissions.txt:\n"
+                    + String.join("\n", proposed)
+                    + "\nand, if a route has a body, add a sample to requests.txt");
         }
         assertEquals(
                 new TreeSet<>(openApi.routes()),
