@@ -93,7 +93,8 @@ public final class JavaCommandLineBuilder {
                             .toList());
         }
         ensureCdsArchive();
-        return forMainClass(options, cliClass("FabricMain"));
+        // As in the launcher: nodes load native libraries, which Java 25 warns about.
+        return forMainClass(args(options, "--enable-native-access=ALL-UNNAMED"), cliClass("FabricMain"));
     }
 
     /**
