@@ -130,12 +130,13 @@ class EmbeddingGuideTest {
     @Tag("embedding")
     void tutorialProgramAdmitsAPeerDespiteIdleConnections(@TempDir Path directory) throws IOException {
         String program = onlyBlock(EMBED_TUTORIAL, "java");
+        Path packageDirectory = Files.createDirectory(directory.resolve("shop"));
         var cluster = ClusterDriver.of(1, 0)
                 .withEngine(FabricCluster.Engine.PROCESS)
                 .withEmbeddedApp(JOIN_COMMAND, (self, members) -> {
                     // The program would otherwise listen on the addresses of all test clusters.
                     String source = program.replace(".start()", ".self(\"" + self.address() + "\").start()");
-                    Path file = TestFileUtils.write(directory.resolve("Shop.java"), source);
+                    Path file = TestFileUtils.write(packageDirectory.resolve("Shop.java"), source);
                     return ExternalCommandRunner.args("env", "-C", directory, java(file.toString()));
                 });
         try (ClusterDriver shop = cluster.start()) {

@@ -72,9 +72,9 @@ final class NodeLeaseTest extends NamespaceTestBase {
     private Set<String> nodesWithStatus(List<NodeDriver> managers, Predicate<String> status) {
         Set<String> names = new TreeSet<>();
         for (NodeDriver manager : managers) {
-            JsonNode page = cluster.restClient()
-                    .get(manager, "/v1/nodes", Await.DEFAULT_TIMEOUT)
-                    .orElseThrow();
+            JsonNode page = Await.value(
+                    "the node list of " + manager,
+                    () -> cluster.restClient().get(manager, "/v1/nodes", Await.DEFAULT_TIMEOUT));
             for (JsonNode row : page.path("items")) {
                 if (status.test(row.path("status").asString())) {
                     names.add(row.path("name").asString());
