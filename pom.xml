@@ -122,7 +122,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
-    <keycloak.version>26.8.4</keycloak.version>
+    <keycloak.version>26.7.5</keycloak.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mashona.version>1.1.0</mashona.version>
     <micrometer.version>1.18.1</micrometer.version>

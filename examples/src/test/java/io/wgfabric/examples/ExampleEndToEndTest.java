@@ -91,6 +91,10 @@ class ExampleEndToEndTest {
     }
 
     private static void assertLosslessRotation(NodeDriver box, NodeDriver other, String phase) {
+        // The managers abort the rotation of a node that has not yet reconnected to them.
+        Await.until(
+                box + " is online",
+                () -> box.machine().runProgram(List.of("doctor")).out().contains(" is online"));
         String oldKey = publicKey(box);
         PingStats count = new ContinuousPing(other.machine(), box.v4(), ContinuousPing.DEFAULT_INTERVAL)
                 .measureDuring(() -> {

@@ -192,7 +192,14 @@ public final class NodeKeyRotationController {
         var unused = submitter
                 .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
                 .thenAccept(outcome -> {
-                    if (outcome instanceof CommandOutcome.Accepted && !unconverged.isEmpty()) {
+                    if (!(outcome instanceof CommandOutcome.Accepted)) {
+                        return;
+                    }
+                    if (abort) {
+                        String message = "Aborted the WireGuard key rotation of node {0} in phase {1}: the node is"
+                                + " offline, or the phase has timed out";
+                        LOGGER.log(Level.WARNING, message, node.id(), rotation.phase());
+                    } else if (!unconverged.isEmpty()) {
                         String message = "Continuing the WireGuard key rotation of node {0} without"
                                 + " waiting for lagging nodes {1}";
                         LOGGER.log(Level.INFO, message, node.id(), unconverged);
