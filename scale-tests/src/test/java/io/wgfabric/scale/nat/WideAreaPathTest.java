@@ -31,6 +31,9 @@ import org.junit.jupiter.api.Test;
 final class WideAreaPathTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
 
+    /** A node that uses a relay tries to reach the other relays at least this often. */
+    private static final Duration RELAY_RETRY_INTERVAL = Duration.ofSeconds(10);
+
     private final NodeDriver nearManager = cluster.managers().get(0);
     private final NodeDriver a = cluster.addPeer(withClampedMss(addHost("a")));
     private final DelayLine uplink = network.addDelay(a.host(), UPLINK_DELAY.multipliedBy(2));
@@ -144,7 +147,7 @@ final class WideAreaPathTest extends NamespaceTestBase {
                 .formatted(a.address(), match));
         for (int i = 0; i < 6; i++) {
             long before = host.countedPackets("lab-retry");
-            Await.sleep(Duration.ofSeconds(10));
+            Await.sleep(RELAY_RETRY_INTERVAL);
             assertTrue(host.countedPackets("lab-retry") > before, "no attempt to reach the relay in 10 s");
         }
         host.nft("delete table inet lab-retry");
@@ -158,7 +161,9 @@ final class WideAreaPathTest extends NamespaceTestBase {
         assertLossless(pings -> {
             duringOutage.run();
             nearManager.restart();
-            table.addRow(scenario, Await.until("the nearer relay", RETURN_DEADLINE, () -> answersWithin(200)));
+            // The path returns only once both nodes have registered with the relay again.
+            Duration deadline = RELAY_RETRY_INTERVAL.plus(RETURN_DEADLINE);
+            table.addRow(scenario, Await.until("the nearer relay", deadline, () -> answersWithin(200)));
         });
     }
 

@@ -57,6 +57,8 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
             dataPlaneTimes.add(cluster.awaitMesh().requireComplete().elapsed());
             assertTrue(receivesNetmapUpdate(cluster.nodes()));
             controlPlaneTimes.add(Durations.since(start));
+            // If the manager moves before it knows the peer's new address, the two cannot find each other.
+            await("the manager to list the address of a", () -> isAddressListed(cluster.node("a")));
         }
         table.addRow(
                 nodeName,
@@ -66,5 +68,12 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
                 Durations.max(controlPlaneTimes));
         checkLatency("reconnect after an address change of " + nodeName, 10, Durations.max(controlPlaneTimes));
         assertEquals(0, network.backbone().countedPackets(CLEARTEXT_TABLE));
+    }
+
+    private boolean isAddressListed(NodeDriver node) {
+        return cluster.runCliJson("node", "show", node.name())
+                .at("/endpoints/addresses")
+                .valueStream()
+                .anyMatch(address -> address.asString().equals(node.address().toString()));
     }
 }
