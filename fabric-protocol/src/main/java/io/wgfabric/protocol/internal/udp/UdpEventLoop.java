@@ -59,7 +59,12 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     UdpEventLoop(String threadName, boolean isNative) {
         this.isNative = isNative;
         var threads = new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY);
-        group = isNative ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
+        // A conditional expression would make the class file name the groups' superclass, which Netty 4.1 lacks.
+        if (isNative) {
+            group = new EpollEventLoopGroup(1, threads);
+        } else {
+            group = new NioEventLoopGroup(1, threads);
+        }
         loop = group.next();
     }
 
