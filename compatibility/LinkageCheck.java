@@ -4,6 +4,12 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
@@ -18,16 +24,11 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.objectweb.asm.ClassReader;
-import org.objectweb.asm.ClassVisitor;
-import org.objectweb.asm.FieldVisitor;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.Opcodes;
 
 /**
  * Finds what would throw a {@code LinkageError} on this JVM's class path, also in code that no test runs. It follows
  * the references from WireGuard Fabric's classes into the libraries, because a BOM can also separate one library from
- * the version of another that it needs. ASM is on every class path with a manager.
+ * the version of another that it needs.
  */
 public final class LinkageCheck {
     private static final String OURS = "io/wgfabric/";
@@ -37,14 +38,10 @@ public final class LinkageCheck {
             Pattern.compile("(javax?|jdk|(com/)?sun|jakarta|reactor|io/javalin|org/eclipse/jetty/ee10|"
                     + "org/(springframework|apache|jetbrains)|com/fasterxml/jackson/(core|databind))/.*");
 
-    // The tags of the constant pool (JVMS section 4.4).
-    private static final int CLASS = 7;
-    private static final Set<Integer> MEMBERS = Set.of(9, 10, 11);
-
     /** @param members the access flags of each field and method, by name and descriptor */
-    private record ClassFile(ClassReader reader, Map<String, Integer> members) {}
+    private record LoadedClass(ClassModel model, Map<String, Integer> members) {}
 
-    private final Map<String, Optional<ClassFile>> classes = new HashMap<>();
+    private final Map<String, Optional<LoadedClass>> classes = new HashMap<>();
     private final Set<String> packages = new HashSet<>();
     private final Set<String> reached = new HashSet<>();
     private final Deque<String> pending = new ArrayDeque<>();
@@ -87,22 +84,15 @@ public final class LinkageCheck {
     }
 
     private void check(String name) {
-        ClassReader reader = load(name).orElseThrow().reader();
-        char[] buffer = new char[reader.getMaxStringLength()];
-        for (int item = 1; item < reader.getItemCount(); item++) {
-            int offset = reader.getItem(item);
-            int tag = offset == 0 ? 0 : reader.readByte(offset - 1);
-            if (tag == CLASS) {
-                checkClass(name, reader.readUTF8(offset, buffer));
-            } else if (MEMBERS.contains(tag)) {
-                int member = reader.getItem(reader.readUnsignedShort(offset + 2));
-                checkMember(
-                        name,
-                        reader.readClass(offset, buffer),
-                        reader.readUTF8(member, buffer) + " " + reader.readUTF8(member + 2, buffer));
+        ClassModel model = load(name).orElseThrow().model();
+        for (PoolEntry entry : model.constantPool()) {
+            if (entry instanceof ClassEntry type) {
+                checkClass(name, type.asInternalName());
+            } else if (entry instanceof MemberRefEntry member) {
+                checkMember(name, member.owner().asInternalName(), member.name() + " " + member.type());
             }
         }
-        if (name.startsWith(OURS) && !isAbstract(reader.getAccess())) {
+        if (name.startsWith(OURS) && !Modifier.isAbstract(model.flags().flagsMask())) {
             checkImplemented(name);
         }
     }
@@ -120,7 +110,7 @@ public final class LinkageCheck {
 
     /** Skips the JDK, whose method handles accept any descriptor, and whose newer methods libraries test for. */
     private void checkMember(String source, String owner, String member) {
-        List<Optional<ClassFile>> types = member.startsWith("<init>")
+        List<Optional<LoadedClass>> types = member.startsWith("<init>")
                 ? List.of(load(owner))
                 : hierarchy(owner).toList();
         if (!owner.matches("(javax?|sun)/.*")
@@ -136,51 +126,40 @@ public final class LinkageCheck {
         hierarchy(name)
                 .flatMap(Optional::stream)
                 .flatMap(type -> type.members().entrySet().stream())
-                .forEach(
-                        member -> isMissing.merge(member.getKey(), isAbstract(member.getValue()), Boolean::logicalAnd));
+                .forEach(member ->
+                        isMissing.merge(member.getKey(), Modifier.isAbstract(member.getValue()), Boolean::logicalAnd));
         isMissing.keySet().stream()
                 .filter(isMissing::get)
                 .forEach(method -> problems.add(name + " does not implement " + method));
     }
 
-    private static boolean isAbstract(int access) {
-        return (access & Opcodes.ACC_ABSTRACT) != 0;
-    }
-
     /** Returns a class and all its supertypes. A missing one is empty. */
-    private Stream<Optional<ClassFile>> hierarchy(String name) {
+    private Stream<Optional<LoadedClass>> hierarchy(String name) {
         Stream<String> parents = load(name).stream()
-                .map(ClassFile::reader)
-                .flatMap(
-                        type -> Stream.concat(Stream.ofNullable(type.getSuperName()), Stream.of(type.getInterfaces())));
+                .map(LoadedClass::model)
+                .flatMap(type -> Stream.concat(type.superclass().stream(), type.interfaces().stream()))
+                .map(ClassEntry::asInternalName);
         return Stream.concat(Stream.of(load(name)), parents.flatMap(this::hierarchy));
     }
 
-    private Optional<ClassFile> load(String name) {
+    private Optional<LoadedClass> load(String name) {
         return classes.computeIfAbsent(name, LinkageCheck::read);
     }
 
-    private static Optional<ClassFile> read(String name) {
+    private static Optional<LoadedClass> read(String name) {
         try (InputStream in = ClassLoader.getSystemResourceAsStream(name + ".class")) {
             if (in == null) {
                 return Optional.empty();
             }
-            var file = new ClassFile(new ClassReader(in), new HashMap<>());
-            var collector = new ClassVisitor(Opcodes.ASM9) {
-                @Override
-                public FieldVisitor visitField(int access, String field, String type, String generic, Object value) {
-                    file.members().put(field + " " + type, access);
-                    return null;
-                }
-
-                @Override
-                public MethodVisitor visitMethod(int access, String method, String type, String generic, String[] x) {
-                    file.members().put(method + " " + type, access);
-                    return null;
-                }
-            };
-            file.reader().accept(collector, ClassReader.SKIP_CODE);
-            return Optional.of(file);
+            ClassModel model = ClassFile.of().parse(in.readAllBytes());
+            Map<String, Integer> members = new HashMap<>();
+            for (var field : model.fields()) {
+                members.put(field.fieldName() + " " + field.fieldType(), field.flags().flagsMask());
+            }
+            for (var method : model.methods()) {
+                members.put(method.methodName() + " " + method.methodType(), method.flags().flagsMask());
+            }
+            return Optional.of(new LoadedClass(model, members));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
