@@ -74,6 +74,8 @@ public final class JavaCommandLineBuilder {
             command.add("-XX:SharedArchiveFile=" + archive);
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
         }
+        // Nodes and their clients load native libraries. Java 25 would warn about that in the output that tests read.
+        command.add("--enable-native-access=ALL-UNNAMED");
         command.addAll(List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr"));
         return args(command, options, "-cp", classPath(), mainClass.getName(), args(arguments));
     }
@@ -93,8 +95,7 @@ public final class JavaCommandLineBuilder {
                             .toList());
         }
         ensureCdsArchive();
-        // As in the launcher: nodes load native libraries, which Java 25 warns about.
-        return forMainClass(args(options, "--enable-native-access=ALL-UNNAMED"), cliClass("FabricMain"));
+        return forMainClass(options, cliClass("FabricMain"));
     }
 
     /**
