@@ -42,6 +42,7 @@ public final class AgentCpuBenchmark {
      */
     private static final int CHANGES_PER_ROUND = 10;
 
+    /** The pause after each change, so that the agent applies the changes one by one instead of in batches. */
     private static final Duration CHANGE_INTERVAL = Duration.ofMillis(500);
 
     /** How long the agent takes to stop attempting handshakes with the simulated nodes, which never answer. */
@@ -210,6 +211,7 @@ public final class AgentCpuBenchmark {
         Duration idleTime = Duration.ofSeconds(BenchmarkRun.intOption("seconds", 10));
         ResourceUsage agentBefore = ResourceUsage.of(agent);
         ResourceUsage wireGuardBefore = ResourceUsage.of(wireGuard);
+        // This is the period that is measured, so there is no condition to wait for.
         Thread.sleep(idleTime.toMillis());
         double agentIdlePercent = ResourceUsage.of(agent).cpuPercentSince(agentBefore, idleTime);
         double wireGuardIdlePercent = ResourceUsage.of(wireGuard).cpuPercentSince(wireGuardBefore, idleTime);
