@@ -26,6 +26,7 @@ import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.IOException;
@@ -72,8 +73,7 @@ final class Doctor {
         try {
             installation = LocalNodeInfo.load(dataDir);
         } catch (IOException | RuntimeException e) {
-            add(DiagnosticResult.failed(
-                    "data", "cannot read the data directory " + dataDir, String.valueOf(e.getMessage())));
+            add(DiagnosticResult.failed("data", "cannot read the data directory " + dataDir, FileErrors.describe(e)));
             installation = new LocalNodeInfo(dataDir, null, null);
         }
         if (installation.node() != null || operatorFile == null) {
@@ -229,7 +229,7 @@ final class Doctor {
                 checkRouting(node, identity, installation.startCommand());
             }
         } catch (IOException | RuntimeException e) {
-            add(DiagnosticResult.failed("node", "cannot read the node's files", String.valueOf(e.getMessage())));
+            add(DiagnosticResult.failed("node", "cannot read the node's files", FileErrors.describe(e)));
         }
     }
 

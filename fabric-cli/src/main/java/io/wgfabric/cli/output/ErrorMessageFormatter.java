@@ -1,5 +1,6 @@
 package io.wgfabric.cli.output;
 
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
@@ -10,10 +11,7 @@ public final class ErrorMessageFormatter {
     private ErrorMessageFormatter() {}
 
     public static String oneLine(Throwable thrown) {
-        Throwable cause = unwrap(thrown);
-        String message = cause.getMessage();
-        String text = message == null || message.isBlank() ? cause.getClass().getSimpleName() : message;
-        String line = text.strip().replaceAll("\\s*\\R\\s*", " ");
+        String line = FileErrors.describe(unwrap(thrown)).strip().replaceAll("\\s*\\R\\s*", " ");
         return line.length() <= MAX_LENGTH ? line : line.substring(0, MAX_LENGTH) + "…";
     }
 

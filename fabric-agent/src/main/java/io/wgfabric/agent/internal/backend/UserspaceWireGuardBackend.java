@@ -6,6 +6,7 @@ import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -226,7 +227,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
             Files.deleteIfExists(versionFile(name));
         } catch (IOException e) {
             throw new NetworkConfigException(
-                    "cannot remove the stale socket " + socketPath(name) + ": " + e.getMessage(), e);
+                    "cannot remove the stale socket " + socketPath(name) + ": " + FileErrors.reason(e), e);
         }
     }
 

@@ -17,6 +17,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -70,7 +71,7 @@ public final class RouteConfigFactory {
                 exitNode = null;
             }
         } catch (IOException e) {
-            warnOnce("Cannot read the exit node setting: " + e.getMessage());
+            warnOnce("Cannot read the exit node setting: " + FileErrors.describe(e));
         }
         return exitNode;
     }
@@ -83,7 +84,7 @@ public final class RouteConfigFactory {
         try {
             declined = new HostSettingsStore(store).declinedRoutes();
         } catch (IOException e) {
-            warnOnce("Cannot read the declined routes: " + e.getMessage());
+            warnOnce("Cannot read the declined routes: " + FileErrors.describe(e));
         }
         unwanted = Stream.concat(declined.stream(), SubnetRouteFilter.unusableRoutes(netmap, self).stream())
                 .toList();

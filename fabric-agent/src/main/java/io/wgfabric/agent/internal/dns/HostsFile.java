@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.system.PrivilegedHelper;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -94,7 +95,7 @@ final class HostsFile {
         } catch (IOException | UnsupportedOperationException e) {
             String format =
                     "Not updating {0}: cannot determine whether another network namespace shares this file: {1}";
-            LOGGER.log(Level.WARNING, format, DEFAULT_PATH, e.getMessage());
+            LOGGER.log(Level.WARNING, format, DEFAULT_PATH, FileErrors.describe(e));
             return true;
         }
     }
@@ -176,7 +177,7 @@ final class HostsFile {
     }
 
     private void warn(IOException e) {
-        String message = "Cannot write node names to " + file + ": " + e.getMessage();
+        String message = "Cannot write node names to " + file + ": " + FileErrors.reason(e);
         if (!shared && !message.equals(lastError)) {
             LOGGER.log(Level.WARNING, message);
         }

@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.PrivilegedHelper;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -111,7 +112,7 @@ enum SystemDnsService {
                 Files.writeString(file, config);
             }
         } catch (IOException e) {
-            throw new NetworkConfigException("cannot write " + file + ": " + e.getMessage(), e);
+            throw new NetworkConfigException("cannot write " + file + ": " + FileErrors.reason(e), e);
         }
         run("", "nmcli general reload dns-full");
     }

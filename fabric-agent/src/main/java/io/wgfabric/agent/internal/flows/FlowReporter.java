@@ -5,6 +5,7 @@ import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.wire.FlowReport;
@@ -216,7 +217,7 @@ public final class FlowReporter {
                 files.delete(NodeDataFileName.UNREPORTED_FLOWS);
             }
         } catch (IOException e) {
-            LOGGER.log(Level.WARNING, "Cannot save whether all flows were reported: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot save whether all flows were reported: {0}", FileErrors.describe(e));
         }
     }
 }

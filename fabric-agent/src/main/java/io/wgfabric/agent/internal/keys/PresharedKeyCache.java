@@ -13,6 +13,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeyStore;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
@@ -73,7 +74,7 @@ public final class PresharedKeyCache {
         try {
             return store.presharedKeys();
         } catch (IOException e) {
-            LOGGER.log(Level.WARNING, "Cannot read the stored PSKs; fetching them again: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot read the stored PSKs; fetching them again: {0}", FileErrors.describe(e));
             return Map.of();
         }
     }

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.metrics;
 
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -70,7 +71,7 @@ public final class MetricsFileWriter implements AutoCloseable {
             try {
                 Files.deleteIfExists(file);
             } catch (IOException e) {
-                LOGGER.log(Level.WARNING, "Cannot delete the stale metrics file {0}: {1}", file, e.getMessage());
+                LOGGER.log(Level.WARNING, "Cannot delete the stale metrics file {0}: {1}", file, FileErrors.reason(e));
             }
         }
     }

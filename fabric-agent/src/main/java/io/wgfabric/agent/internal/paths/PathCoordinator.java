@@ -18,6 +18,7 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -351,7 +352,8 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
             try {
                 settings.savePathReport(report);
             } catch (IOException e) {
-                LOGGER.log(Level.WARNING, "Cannot store the state of the peer connections: {0}", e.getMessage());
+                LOGGER.log(
+                        Level.WARNING, "Cannot store the state of the peer connections: {0}", FileErrors.describe(e));
             }
             stored = report;
         }

@@ -28,6 +28,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -117,7 +118,7 @@ public final class HostConfigurator implements HostNetwork {
             }
         } catch (IOException e) {
             // Continue with the previous values, because removed peers and rules must still take effect.
-            LOGGER.log(Level.WARNING, "Cannot read the network settings of this host: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot read the network settings of this host: {0}", FileErrors.describe(e));
         }
     }
 

@@ -9,6 +9,7 @@ import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.SecretFileCipher;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -134,7 +135,7 @@ public record OperatorCredentialFile(ClusterId cluster, List<String> managers, B
         } catch (IOException e) {
             String message = "Cannot add the new CA to {0}: {1}; replace the file using ''fabric operator create''";
             System.getLogger(OperatorCredentialFile.class.getName())
-                    .log(System.Logger.Level.WARNING, message, file, e.getMessage());
+                    .log(System.Logger.Level.WARNING, message, file, FileErrors.reason(e));
         }
     }
 

@@ -4,6 +4,7 @@ import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.jgroups.internal.raft.PendingRequests.Request;
 import io.wgfabric.jgroups.internal.storage.DurableLog;
 import io.wgfabric.jgroups.internal.storage.Snapshot;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,7 +118,7 @@ final class SnapshotScheduler {
             metrics.get().snapshotWritten(System.nanoTime() - start);
             return new Result(snapshot.index(), null);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            String message = "cannot write a Raft snapshot: " + e.getMessage();
+            String message = "cannot write a Raft snapshot: " + FileErrors.describe(e);
             if (!machine.isStopped()) {
                 LOG.log(System.Logger.Level.WARNING, "The Raft log keeps growing: {0}", message);
                 metrics.get().snapshotFailed();

@@ -6,6 +6,7 @@ import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.jgroups.internal.membership.MemberId;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -295,7 +296,8 @@ public final class DurableLog implements Log {
             write.run();
         } catch (IOException | RuntimeException | Error e) {
             unusable = true;
-            var failure = new IOException("cannot write the Raft log in " + directory + ": " + e.getMessage(), e);
+            var failure =
+                    new IOException("cannot write the Raft log in " + directory + ": " + FileErrors.describe(e), e);
             onFailure.accept(failure);
             throw new UncheckedIOException(failure);
         } finally {

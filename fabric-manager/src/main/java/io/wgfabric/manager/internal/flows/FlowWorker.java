@@ -6,6 +6,7 @@ import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.wire.FlowReport;
 import java.io.IOException;
@@ -240,7 +241,7 @@ final class FlowWorker implements AutoCloseable {
     }
 
     private String describe(Exception failure) {
-        return "cannot use " + directory + ": " + failure.getMessage();
+        return "cannot use " + directory + ": " + FileErrors.describe(failure);
     }
 
     CompletableFuture<FlowResult> query(FlowSearch.Resolved query, FlowStore.@Nullable Filter filter, boolean enabled) {

@@ -9,6 +9,7 @@ import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.client.Backoff;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -218,7 +219,7 @@ public final class OtlpExporter implements AutoCloseable {
                         Level.WARNING,
                         "Cannot write {0}; the OTLP export may repeat records after a restart: {1}",
                         cursorFile,
-                        e.getMessage());
+                        FileErrors.reason(e));
             }
         }
     }

@@ -10,6 +10,7 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
@@ -225,7 +226,8 @@ public final class DataDirectory implements AutoCloseable {
         } catch (AccessDeniedException e) {
             throw new IOException("cannot write " + root + ": permission denied; run as the directory's owner", e);
         } catch (IOException e) {
-            throw new IOException("cannot write " + root + ": " + e.getMessage() + "; choose another with --data", e);
+            throw new IOException(
+                    "cannot write " + root + ": " + FileErrors.reason(e) + "; choose another with --data", e);
         }
         return lock.orElseThrow(() -> new IOException(root + " is in use by a running manager; stop it first"));
     }

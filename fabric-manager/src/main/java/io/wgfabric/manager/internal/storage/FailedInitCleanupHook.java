@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.storage;
 
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -24,7 +25,10 @@ public final class FailedInitCleanupHook implements AutoCloseable {
         try {
             directory.discard();
         } catch (IOException e) {
-            LOGGER.log(Level.ERROR, "Failed to remove the partially initialized data directory: {0}", e.getMessage());
+            LOGGER.log(
+                    Level.ERROR,
+                    "Failed to remove the partially initialized data directory: {0}",
+                    FileErrors.describe(e));
         }
     }
 

@@ -25,6 +25,7 @@ import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.storage.InMemoryDataDirectory;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
@@ -184,7 +185,10 @@ public final class JoinClient {
             store.erase();
         } catch (IOException e) {
             LOGGER.log(
-                    Level.WARNING, "Cannot clean up {0} after the failed join: {1}", store.directory(), e.getMessage());
+                    Level.WARNING,
+                    "Cannot clean up {0} after the failed join: {1}",
+                    store.directory(),
+                    FileErrors.describe(e));
         }
     }
 

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -162,8 +161,7 @@ public final class AtomicFiles {
                             + " owns the data directory, or choose another directory with --data",
                     e);
         }
-        String detail = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
-        String reason = detail == null ? e.getClass().getSimpleName() : detail;
+        String reason = FileErrors.reason(e);
         String hint = reason.contains("No space") || reason.contains("quota") ? "free up disk space" : "fix the error";
         return new IOException(
                 "cannot write " + path + ": " + reason + "; " + hint + ", or use --data to choose another directory",

@@ -155,7 +155,7 @@ public final class IdentityStore {
         try {
             return trustBundle();
         } catch (IOException e) {
-            throw new UncheckedIOException(e.getMessage(), e);
+            throw new UncheckedIOException(FileErrors.describe(e), e);
         }
     }
 

@@ -117,7 +117,7 @@ public sealed class NodeDataDirectory permits InMemoryDataDirectory {
             }
             channel.force(true);
         } catch (IOException e) {
-            throw new IOException("cannot write " + resolve(file) + ": " + e.getMessage(), e);
+            throw new IOException("cannot write " + resolve(file) + ": " + FileErrors.reason(e), e);
         }
     }
 
