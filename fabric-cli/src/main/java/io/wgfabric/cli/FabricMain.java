@@ -63,6 +63,7 @@ public final class FabricMain {
         if (startsNode(arguments) && words.get(0).equals("peer")) {
             prepareAgent(words.get(1).equals("join"));
         }
+        HeapGrowthCollector.startIfEnabled();
         int status = startsNode(arguments) ? NOT_HANDLED : delegate(List.of(arguments));
         return status == NOT_HANDLED ? RootCommand.run(arguments) : status;
     }

@@ -53,6 +53,18 @@ class LauncherJvmOptionsTest {
         assertTrue(launch(launcher, "FABRIC_JAVA_OPTS", "-XX:+UseParallelGC").contains("-XX:-UseSerialGC"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"17, '', false", "25, '', true", "25, -XX:+UseG1GC, false"})
+    void collectsOnGrowthOnlyWithANewerSerialCollector(int version, String options, boolean enabled) throws Exception {
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"" + version + "\"\n");
+        Files.createDirectories(home.resolve("java-" + version));
+        String arguments = launch("package", "FABRIC_JAVA_OPTS", options);
+        // The last value of a property applies.
+        assertEquals(
+                enabled,
+                arguments.lastIndexOf("collectOnGrowth=true") > arguments.lastIndexOf("collectOnGrowth=false"));
+    }
+
     private String launch(String launcher, String variable, String options) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("sh", home.resolve(launcher).toString(), "server", "run");
         builder.environment().keySet().retainAll(Set.of("PATH"));

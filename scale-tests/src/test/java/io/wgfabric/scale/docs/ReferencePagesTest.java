@@ -36,7 +36,8 @@ final class ReferencePagesTest {
             "FABRIC_LAB_UI_PORT",
             "fabric.launcher",
             "fabric.terminal",
-            "fabric.terminal.in");
+            "fabric.terminal.in",
+            "fabric.heap.collectOnGrowth");
 
     private final String configuration = RepositoryFiles.read(ROOT.resolve("docs/reference/configuration.md"));
     private final String limits = RepositoryFiles.read(ROOT.resolve("docs/reference/limits.md"));
