@@ -7,6 +7,7 @@ import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.Closeable;
 import java.io.IOException;
@@ -86,7 +87,7 @@ final class AgentOptions {
         try {
             lock = DirectoryLock.tryAcquire(store.directory(), NodeDataFileName.AGENT_LOCK);
         } catch (IOException e) {
-            LOGGER.log(Level.WARNING, "Cannot check whether another agent runs this node: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot check whether another agent runs this node: {0}", FileErrors.describe(e));
             return null;
         }
         return lock.orElseThrow(() -> new IOException("an agent is already running in " + store.directory()

@@ -29,6 +29,7 @@ import io.wgfabric.manager.internal.storage.OtlpSettings;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -327,7 +328,7 @@ public final class EmbeddedManager implements AutoCloseable {
         } catch (InterruptedException e) {
             stopReason = "closed by the application";
         } catch (IOException e) {
-            stopReason = String.valueOf(e.getMessage());
+            stopReason = FileErrors.describe(e);
         } finally {
             updateStatus(Phase.STOPPED, stopReason);
             ready.completeExceptionally(new UnavailableException("manager is unavailable: " + stopReason, false, null));
@@ -346,7 +347,7 @@ public final class EmbeddedManager implements AutoCloseable {
             try {
                 return open(environment);
             } catch (IOException | RuntimeException e) {
-                String problem = inTermsOfBuilder(Objects.toString(e.getMessage(), e.toString()));
+                String problem = inTermsOfBuilder(FileErrors.describe(e));
                 if (!closed && !retriesStart) {
                     throw new IOException(problem, e);
                 }

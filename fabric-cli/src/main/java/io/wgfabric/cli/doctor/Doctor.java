@@ -159,9 +159,7 @@ final class Doctor {
             }
         } catch (IOException e) {
             add(DiagnosticResult.failed(
-                    "disk",
-                    "cannot inspect the data directory " + installation.dataDir(),
-                    String.valueOf(e.getMessage())));
+                    "disk", "cannot inspect the data directory " + installation.dataDir(), FileErrors.describe(e)));
         }
     }
 

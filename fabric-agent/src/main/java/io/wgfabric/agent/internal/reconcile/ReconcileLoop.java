@@ -45,6 +45,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.wire.Lease;
@@ -627,7 +628,7 @@ public final class ReconcileLoop {
                 store.erase();
             }
         } catch (NetworkConfigException | IOException e) {
-            LOGGER.log(Level.ERROR, e.getMessage());
+            LOGGER.log(Level.ERROR, FileErrors.describe(e));
         }
     }
 

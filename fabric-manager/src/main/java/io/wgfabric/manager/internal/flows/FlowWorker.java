@@ -251,7 +251,7 @@ final class FlowWorker implements AutoCloseable {
                         try {
                             return new FlowSearch(awaitStore(), query, filter).run(() -> history(enabled));
                         } catch (IOException e) {
-                            throw unavailable(String.valueOf(e.getMessage()));
+                            throw unavailable(FileErrors.describe(e));
                         }
                     },
                     searcher);

@@ -4,6 +4,7 @@ import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.simulation.TestClusterException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -129,7 +130,7 @@ public final class JavaCommandLineBuilder {
                 dumpArchive(archiveFile);
             }
         } catch (IOException e) {
-            throw new TestClusterException("cannot lock " + directory + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot lock " + directory + ": " + FileErrors.reason(e), e);
         }
         archive = archiveFile;
     }
@@ -168,7 +169,8 @@ public final class JavaCommandLineBuilder {
             }
             return copy;
         } catch (IOException e) {
-            throw new TestClusterException("cannot create an unsigned copy of " + jar + ": " + e.getMessage(), e);
+            throw new TestClusterException(
+                    "cannot create an unsigned copy of " + jar + ": " + FileErrors.describe(e), e);
         }
     }
 
@@ -202,7 +204,7 @@ public final class JavaCommandLineBuilder {
             runChecked(args(JAVA, "-Xshare:dump", files, "-cp", jarClassPath));
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new TestClusterException("cannot save the CDS archive: " + e.getMessage(), e);
+            throw new TestClusterException("cannot save the CDS archive: " + FileErrors.describe(e), e);
         } finally {
             TestFileUtils.deleteRecursively(directory);
         }

@@ -1,5 +1,6 @@
 package io.wgfabric.simulation.internal.machine;
 
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.simulation.TestClusterException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +24,7 @@ public final class TestFileUtils {
         try {
             return Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new TestClusterException("cannot create directory " + directory + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot create directory " + directory + ": " + FileErrors.reason(e), e);
         }
     }
 
@@ -33,7 +34,7 @@ public final class TestFileUtils {
             return Files.createTempDirectory(createDirectories(parent.toAbsolutePath()), prefix);
         } catch (IOException e) {
             throw new TestClusterException(
-                    "cannot create a temporary directory in " + parent + ": " + e.getMessage(), e);
+                    "cannot create a temporary directory in " + parent + ": " + FileErrors.reason(e), e);
         }
     }
 
@@ -42,7 +43,7 @@ public final class TestFileUtils {
         try {
             return Files.writeString(file, text, options);
         } catch (IOException e) {
-            throw new TestClusterException("cannot write " + file + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot write " + file + ": " + FileErrors.reason(e), e);
         }
     }
 
@@ -58,7 +59,7 @@ public final class TestFileUtils {
         } catch (NoSuchFileException e) {
             return "";
         } catch (IOException e) {
-            throw new TestClusterException("cannot read " + file + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot read " + file + ": " + FileErrors.reason(e), e);
         }
     }
 
@@ -71,7 +72,7 @@ public final class TestFileUtils {
                 Files.deleteIfExists(path);
             }
         } catch (IOException | UncheckedIOException e) {
-            throw new TestClusterException("cannot remove " + directory + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot remove " + directory + ": " + FileErrors.describe(e), e);
         }
     }
 
@@ -82,7 +83,8 @@ public final class TestFileUtils {
                 Files.copy(file, target.resolve(source.relativize(file)));
             }
         } catch (IOException e) {
-            throw new TestClusterException("cannot copy " + source + " to " + target + ": " + e.getMessage(), e);
+            throw new TestClusterException(
+                    "cannot copy " + source + " to " + target + ": " + FileErrors.describe(e), e);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.simulation.internal.netns;
 
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.simulation.TestClusterException;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -36,7 +37,7 @@ final class TestNetworkRegistry {
                     DIRECTORY.resolve(id.toString()),
                     startTime(id.pid()).orElse("?") + "\n" + directory.toAbsolutePath() + "\n");
         } catch (IOException e) {
-            throw new TestClusterException("cannot write " + DIRECTORY + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot write " + DIRECTORY + ": " + FileErrors.reason(e), e);
         }
     }
 
@@ -51,7 +52,8 @@ final class TestNetworkRegistry {
             // Another lab has just registered.
         } catch (IOException e) {
             throw new TestClusterException(
-                    "cannot remove this test network's registration from " + DIRECTORY + ": " + e.getMessage(), e);
+                    "cannot remove this test network's registration from " + DIRECTORY + ": " + FileErrors.reason(e),
+                    e);
         }
     }
 
@@ -67,7 +69,7 @@ final class TestNetworkRegistry {
                 // The lab was removed concurrently.
             } catch (IOException e) {
                 throw new TestClusterException(
-                        "cannot read " + DIRECTORY.resolve(id.toString()) + ": " + e.getMessage(), e);
+                        "cannot read " + DIRECTORY.resolve(id.toString()) + ": " + FileErrors.reason(e), e);
             }
         }
         return labs;
@@ -80,7 +82,7 @@ final class TestNetworkRegistry {
         } catch (NoSuchFileException e) {
             return List.of();
         } catch (IOException e) {
-            throw new TestClusterException("cannot list " + DIRECTORY + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot list " + DIRECTORY + ": " + FileErrors.reason(e), e);
         }
     }
 
