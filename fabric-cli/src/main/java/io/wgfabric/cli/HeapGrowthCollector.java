@@ -11,7 +11,7 @@ import java.time.Duration;
  */
 final class HeapGrowthCollector extends Thread {
     /** The launcher sets this property where it is needed. Any other collector would be paused for no benefit. */
-    private static final String PROPERTY = "fabric.heap.collectOnGrowth";
+    private static final String ENABLED_PROPERTY = "fabric.heap.collectOnGrowth";
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
@@ -25,7 +25,7 @@ final class HeapGrowthCollector extends Thread {
     }
 
     static void startIfEnabled() {
-        if (Boolean.getBoolean(PROPERTY)) {
+        if (Boolean.getBoolean(ENABLED_PROPERTY)) {
             new HeapGrowthCollector(CHECK_INTERVAL).start();
         }
     }

@@ -19,6 +19,8 @@ final class HeapGrowthCollectorTest {
                         "-Xms12m",
                         "-Xmn2m",
                         "-Xmx1g",
+                        "-XX:MinHeapFreeRatio=10",
+                        "-XX:MaxHeapFreeRatio=20",
                         "-XX:-ShrinkHeapInSteps",
                         "-cp",
                         System.getProperty("java.class.path"),

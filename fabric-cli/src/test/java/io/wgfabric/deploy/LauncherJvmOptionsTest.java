@@ -60,9 +60,8 @@ class LauncherJvmOptionsTest {
         Files.createDirectories(home.resolve("java-" + version));
         String arguments = launch("package", "FABRIC_JAVA_OPTS", options);
         // The last value of a property applies.
-        assertEquals(
-                enabled,
-                arguments.lastIndexOf("collectOnGrowth=true") > arguments.lastIndexOf("collectOnGrowth=false"));
+        String property = "-Dfabric.heap.collectOnGrowth=";
+        assertEquals(enabled, arguments.lastIndexOf(property + true) > arguments.lastIndexOf(property + false));
     }
 
     private String launch(String launcher, String variable, String options) throws Exception {
