@@ -1,6 +1,7 @@
 package io.wgfabric.lab;
 
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.storage.FileErrors;
 import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
@@ -39,7 +40,7 @@ final class PrivateKeyLeakCheck {
             }
             return search(scanner, nodes);
         } catch (IOException e) {
-            throw new TestClusterException("cannot scan for private keys: " + e.getMessage(), e);
+            throw new TestClusterException("cannot scan for private keys: " + FileErrors.describe(e), e);
         }
     }
 

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 public final class NamespaceNetwork extends TestNetwork {
     private static final Prefix SUBNET = Prefix.parse("10.77.0.0/16");
 
-    /** The programs that this class and the nodes run, each with its Debian package. */
+    /** The programs that every test network needs apart from WireGuard, each with its Debian package. */
     public static final Map<String, String> PACKAGES =
             Map.of("ip", "iproute2", "nft", "nftables", "fping", "fping", "mount", "mount", "setsid", "util-linux");
 
