@@ -136,8 +136,8 @@ public final class ExternalCommandRunner {
 
     private static ProcessBuilder builder(Map<String, String> environment, List<String> command) {
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command));
-        // The user's own FABRIC_* settings must not affect the test cluster.
-        builder.environment().keySet().removeIf(name -> name.startsWith("FABRIC_"));
+        // The user's own FABRIC_* settings must not affect the test cluster, except for the runtime to test.
+        builder.environment().keySet().removeIf(name -> name.startsWith("FABRIC_") && !name.equals("FABRIC_RUNTIME"));
         builder.environment().put("LC_ALL", "C.UTF-8");
         builder.environment().put("PATH", searchPath());
         builder.environment().putAll(environment);
