@@ -1,7 +1,6 @@
 package io.wgfabric.protocol.internal.local;
 
 import io.wgfabric.protocol.internal.local.LocalApiConnection.FrameType;
-import io.wgfabric.protocol.internal.storage.FileErrors;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -80,7 +79,7 @@ public final class LocalApiServer implements AutoCloseable {
                     Level.WARNING,
                     "Cannot listen on {0}, so local commands will treat this node as stopped; choose another data directory: {1}",
                     socketFile,
-                    FileErrors.reason(e));
+                    e.getMessage());
             close();
         }
     }
