@@ -232,9 +232,7 @@ final class UserNodesScenario implements AutoCloseable {
 
     private void outageCutsNothing(Laptop erin) throws Exception {
         try (EchoTraffic traffic = connect(erin.groupPort())) {
-            // A rotated token cannot be recovered from a lost response, so the outage starts between two rechecks.
-            awaitRecheck();
-            provider.setReachable(false);
+            startOutageBetweenRechecks();
             try {
                 long before = failedRechecks();
                 await().pollInterval(Duration.ofSeconds(1)).until(() -> failedRechecks() >= before + 4);
@@ -251,8 +249,7 @@ final class UserNodesScenario implements AutoCloseable {
 
     private void longOutageEndsAccess(Laptop erin) throws Exception {
         try (EchoTraffic traffic = connect(erin.groupPort())) {
-            awaitRecheck();
-            provider.setReachable(false);
+            startOutageBetweenRechecks();
             try {
                 Instant start = Instant.now();
                 await().atMost(MAX_UNCONFIRMED.multipliedBy(2))
@@ -413,6 +410,25 @@ final class UserNodesScenario implements AutoCloseable {
         await("a recheck")
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> !token.get().equals(before));
+    }
+
+    /**
+     * Makes the provider unreachable while neither user's refresh is in flight, because a rotated token cannot be recovered
+     * from a lost response. The manager pauses for at least one second between rounds, so two confirmations within the last
+     * half second belong to the same round, and the next one has not started.
+     */
+    private void startOutageBetweenRechecks() throws IOException {
+        await("the end of a recheck")
+                .atMost(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> Stream.of("erin", "frank")
+                        .map(name -> fabric.view()
+                                .user(name)
+                                .map(User::account)
+                                .map(ProviderAccount::lastConfirmed)
+                                .orElseThrow())
+                        .allMatch(confirmed -> confirmed.isAfter(Instant.now().minusMillis(500))));
+        provider.setReachable(false);
     }
 
     private long failedRechecks() {
