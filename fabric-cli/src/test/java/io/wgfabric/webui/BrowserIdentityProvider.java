@@ -53,7 +53,10 @@ final class BrowserIdentityProvider implements AutoCloseable {
                 provider.claims(user, user).claim("groups", List.of(group)).claim("nonce", query.get("nonce"))));
         route.fulfill(new Route.FulfillOptions()
                 .setStatus(302)
-                .setHeaders(Map.of("Location", query.get("redirect_uri") + "?code=c&state=" + query.get("state"))));
+                .setHeaders(Map.of(
+                        "Location",
+                        query.get("redirect_uri") + "?code=" + FakeIdentityProvider.CODE + "&state="
+                                + query.get("state"))));
     }
 
     @Override

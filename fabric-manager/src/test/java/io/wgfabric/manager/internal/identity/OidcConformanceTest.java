@@ -75,7 +75,7 @@ class OidcConformanceTest extends SingleSignOnTestBase {
         assertResponse(
                 401,
                 "'iss'",
-                redeem(OFFICE, Map.of("code", "c", "state", ATTEMPT.state(), "iss", "https://other"))
+                redeem(OFFICE, Map.of("code", "code", "state", ATTEMPT.state(), "iss", "https://other"))
                         .get());
         assertEquals(0, provider.issued.get());
 
@@ -83,7 +83,7 @@ class OidcConformanceTest extends SingleSignOnTestBase {
         assertResponse(
                 201,
                 "alice",
-                redeem(OFFICE, Map.of("code", "c", "state", ATTEMPT.state(), "iss", provider.issuer()))
+                redeem(OFFICE, Map.of("code", "code", "state", ATTEMPT.state(), "iss", provider.issuer()))
                         .get());
     }
 

@@ -41,6 +41,9 @@ public final class FakeIdentityProvider implements AutoCloseable {
     public static final String DEVICE_GRANT = "urn:ietf:params:oauth:grant-type:device_code";
     public static final String REFRESH_GRANT = "refresh_token";
 
+    /** The only valid authorization code. A manager tests the provider with a random one, which must issue no tokens. */
+    public static final String CODE = "code";
+
     /** An authorization code to which the provider never responds. */
     static final String STALLED_CODE = "stalled";
 
@@ -131,13 +134,16 @@ public final class FakeIdentityProvider implements AutoCloseable {
                 Objects.requireNonNullElseGet(
                         replies.get(Objects.requireNonNull(request.form().get("grant_type"))
                                 .get(0)),
-                        () -> issueTokens(request.form().get("refresh_token")));
+                        () -> issueTokens(request.form()));
             default -> new Reply(404, "");
         };
     }
 
-    private Reply issueTokens(@Nullable List<String> refreshToken) {
-        if (refreshToken != null && !refreshToken.contains(refreshTokenPrefix + issued.get())) {
+    private Reply issueTokens(Map<String, List<String>> form) {
+        List<String> code = form.get("code");
+        List<String> refreshToken = form.get("refresh_token");
+        if ((code != null && !code.contains(CODE))
+                || (refreshToken != null && !refreshToken.contains(refreshTokenPrefix + issued.get()))) {
             return new Reply(400, Map.of("error", "invalid_grant"));
         }
         Map<String, String> tokens = new HashMap<>(Map.of("access_token", "a", "token_type", "Bearer"));
