@@ -55,15 +55,12 @@
   </modules>
 
   <properties>
-    <!-- The build needs JDK 25, but the jars run on Java 17: see docs/development/decisions/039-dependency-versions.md. -->
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The JUnit tag expression that selects the tests. The profile "slow" selects that tag. Tests with another tag need
          root or other programs, and .ci/stages runs them with -Dgroups=TAG. -->
     <groups>none()</groups>
-    <!-- The JDK that runs the tests, and the nodes that they start. -->
-    <fabric.test.jdk>${java.home}</fabric.test.jdk>
     <!-- The number of parallel test JVMs. Each takes seconds to warm up. -->
     <fabric.test.forks>2</fabric.test.forks>
     <!-- Fixtures that are compiled with the module's tests. They are shared as sources because a test-jar cannot be
@@ -579,7 +576,7 @@
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,)</version>
-                  <message>Building needs JDK 25 or newer. Set JAVA_HOME to one. The jars also run on Java 17.</message>
+                  <message>Building needs JDK 25 or newer. Set JAVA_HOME to one.</message>
                 </requireJavaVersion>
                 <bannedDependencies>
                   <excludes>
@@ -657,7 +654,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.version}</version>
         <configuration>
-          <jvm>${fabric.test.jdk}/bin/java</jvm>
           <!-- Tests use the internals of other modules. ModulePathTest covers the module path. -->
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
@@ -669,7 +665,7 @@
           <!-- Results must not depend on the terminal or environment that Maven runs in. -->
           <excludedEnvironmentVariables>NO_COLOR,FABRIC_TOKEN</excludedEnvironmentVariables>
           <environmentVariables>
-            <JAVA_HOME>${fabric.test.jdk}</JAVA_HOME>
+            <JAVA_HOME>${java.home}</JAVA_HOME>
             <TERM>xterm</TERM>
           </environmentVariables>
           <systemPropertyVariables>
@@ -758,8 +754,8 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
-                <!-- Error Prone does not recognize the Javadoc of an open module. Long templates are easier to read as constants. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-sources/.*|module-info.java) -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+                <!-- Error Prone does not recognize the Javadoc of an open module. Long templates are easier to read as constants. Unused lambda parameters may keep a name. -->
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-sources/.*|module-info.java) -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:UnnamedVariable:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.children="append">
                 <path>

@@ -25,8 +25,8 @@ class LauncherJvmOptionsTest {
     void install() throws IOException {
         Path java = Files.createDirectories(home.resolve("java/bin")).resolve("java");
         assertTrue(Files.writeString(java, "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true));
-        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17\"\n");
-        Files.createFile(Files.createDirectory(home.resolve("java-17")).resolve("classes.jsa"));
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"25\"\n");
+        Files.createFile(Files.createDirectory(home.resolve("java-25")).resolve("classes.jsa"));
         Files.copy(Path.of("../dist/src/bin/fabric"), home.resolve("package"));
         String image = Files.readString(Path.of("../deploy/images/fabric"));
         Files.writeString(home.resolve("image"), image.replace("/opt/fabric", home.toString()));
@@ -54,7 +54,7 @@ class LauncherJvmOptionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"17, '', false", "25, '', true", "25, -XX:+UseG1GC, false"})
+    @CsvSource({"25, '', false", "25, '', true", "25, -XX:+UseG1GC, false"})
     void collectsOnGrowthOnlyWithANewerSerialCollector(int version, String options, boolean enabled) throws Exception {
         Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"" + version + "\"\n");
         Files.createDirectories(home.resolve("java-" + version));

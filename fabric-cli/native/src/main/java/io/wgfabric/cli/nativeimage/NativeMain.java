@@ -56,7 +56,7 @@ public final class NativeMain {
                 || !Files.isExecutable(launcher)
                 || !Files.isDirectory(executable.resolveSibling("lib"))) {
             fail("a manager runs on Java, and this installation has only the agent and the CLI;"
-                    + " install the Debian package wgfabric, or the archive with Java 17 or newer");
+                    + " install the Debian package wgfabric, or the archive with Java 25 or newer");
         }
         return launcher;
     }

@@ -68,26 +68,19 @@ public final class StateDiff {
     }
 
     private Stream<?> subjectsOf(Event event) {
-        if (event instanceof Event.NodeJoined joined) {
-            return Stream.of(joined.node());
-        } else if (event instanceof Event.NodeChanged changed) {
-            return Stream.of(changed.node());
-        } else if (event instanceof Event.NodeRemoved removed) {
-            return Stream.of(removed.node());
-        } else if (event instanceof Event.TokenCreated created) {
-            return Stream.of(created.token());
-        } else if (event instanceof Event.TokenRevoked revoked) {
-            return Stream.of(revoked.token());
-        } else if (event instanceof Event.OperatorCreated created) {
-            return Stream.of(created.operator());
-        } else if (event instanceof Event.OperatorRevoked revoked) {
-            return Stream.of(revoked.operator());
-        } else if (event instanceof Event.UserChanged changed) {
-            return Stream.of(changed.user());
-        } else if (event instanceof Event.TenantChanged changed) {
-            return Stream.of(TenantName.PREFIX + changed.name());
-        }
-        return event instanceof Event.ClusterBootstrapped ? after.operators().keySet().stream() : Stream.empty();
+        return switch (event) {
+            case Event.NodeJoined joined -> Stream.of(joined.node());
+            case Event.NodeChanged changed -> Stream.of(changed.node());
+            case Event.NodeRemoved removed -> Stream.of(removed.node());
+            case Event.TokenCreated created -> Stream.of(created.token());
+            case Event.TokenRevoked revoked -> Stream.of(revoked.token());
+            case Event.OperatorCreated created -> Stream.of(created.operator());
+            case Event.OperatorRevoked revoked -> Stream.of(revoked.operator());
+            case Event.UserChanged changed -> Stream.of(changed.user());
+            case Event.TenantChanged changed -> Stream.of(TenantName.PREFIX + changed.name());
+            case Event.ClusterBootstrapped _ -> after.operators().keySet().stream();
+            default -> Stream.empty();
+        };
     }
 
     private void compare(String subject) {

@@ -122,16 +122,14 @@ final class NetstackBackend implements WireGuardBackend {
                     .limit(MAX_PEERS_PER_REQUEST)
                     .map(PeerChange.class::cast)
                     .toList();
-            if (change instanceof WireGuardChange.LinkChange link) {
-                link.accept(new LinkChangeApplier());
-            } else if (change instanceof WireGuardChange.PutRoute route) {
-                link(route)
-                        .routes
-                        .put(route.destination(), new IpRoute(route.destination(), route.source(), route.mtu()));
-            } else if (change instanceof WireGuardChange.RemoveRoute route) {
-                link(route).routes.remove(route.destination());
-            } else {
-                set(change, UapiCodec.encodePeerChanges(peers));
+            switch (change) {
+                case WireGuardChange.LinkChange link -> link.accept(new LinkChangeApplier());
+                case WireGuardChange.PutRoute route ->
+                    link(route)
+                            .routes
+                            .put(route.destination(), new IpRoute(route.destination(), route.source(), route.mtu()));
+                case WireGuardChange.RemoveRoute route -> link(route).routes.remove(route.destination());
+                default -> set(change, UapiCodec.encodePeerChanges(peers));
             }
             index += Math.max(1, peers.size());
         }

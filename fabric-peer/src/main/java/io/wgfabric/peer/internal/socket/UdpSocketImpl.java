@@ -165,12 +165,14 @@ final class UdpSocketImpl extends DatagramSocketImpl {
 
     @Deprecated
     @Override
+    @SuppressWarnings("removal") // The method is still abstract.
     protected void setTTL(byte ttl) throws IOException {
         throw unsupported();
     }
 
     @Deprecated
     @Override
+    @SuppressWarnings("removal") // The method is still abstract.
     protected byte getTTL() throws IOException {
         throw unsupported();
     }
