@@ -23,11 +23,11 @@ count_tests() {
 }
 
 # Prints the commit, with a suffix if it is not exactly what the stages test. MAVEN_OPTIONS can make a stage smaller.
-# The suffix +native keeps the results of the two runtimes apart.
+# Suffixes such as +native and +trixie keep the results of runtimes and systems apart.
 current_revision() {
   local changes runtime=${FABRIC_RUNTIME#jvm}
   changes=$(git status --porcelain)
-  echo "$(git rev-parse --short HEAD)${runtime:++$runtime}${changes:+-dirty}${MAVEN_OPTIONS:++options}"
+  echo "$(git rev-parse --short HEAD)${runtime:++$runtime}${FABRIC_SYSTEM:++$FABRIC_SYSTEM}${changes:+-dirty}${MAVEN_OPTIONS:++options}"
 }
 
 # Stages build the current sources, so an edit during a run means that the later results are not for its commit.
@@ -37,7 +37,7 @@ check_revision() {
 
 # Succeeds if the stage has passed on exactly the current commit.
 has_passed() {
-  [[ $revision =~ ^[0-9a-f]+(\+native)?$ ]] && grep -qs "^passed .* $revision\$" "$results/$1.result"
+  [[ $revision != *+options && $revision =~ ^[0-9a-f]+(\+[a-z]+)*$ ]] && grep -qs "^passed .* $revision\$" "$results/$1.result"
 }
 
 # Runs a stage as a child process. 'wait -n' loses a job that a signal has killed, so this turns that into an exit status.

@@ -85,7 +85,7 @@
           <environmentVariables>
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>
-            <TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>debian:bookworm-slim</TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>
+            <TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>debian:trixie-slim</TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>
           </environmentVariables>
         </configuration>
       </plugin>
@@ -120,7 +120,7 @@
                   <environmentVariables>
                     <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                     <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>
-                    <TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>debian:bookworm-slim</TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>
+                    <TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>debian:trixie-slim</TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>
                   </environmentVariables>
                 </configuration>
               </execution>

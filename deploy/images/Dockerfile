@@ -3,22 +3,25 @@
 # libraries. They have no package manager, and no interpreter other than a shell. If the context has the native
 # executable, it replaces the runtime, the jars and the archive in the agent image.
 
-FROM debian:bookworm-slim AS jdk
+FROM debian:trixie-slim AS jdk
 # Skip dpkg's fsync calls: an interrupted layer is rebuilt anyway.
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
-  && apt-get install -q -y --no-install-recommends openjdk-17-jdk-headless binutils unzip \
+  && apt-get install -q -y --no-install-recommends openjdk-25-jdk-headless binutils unzip \
   && rm -rf /var/lib/apt/lists/*
 # The JDK tools exit too soon to benefit from the C2 compiler. This does not affect the final images.
 ENV JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
-FROM debian:bookworm-slim AS system
-COPY newest-wireguard-go /build/
+# Later versions of wireguard-go mishandle IPv6 and secondary addresses; see docs/reference/requirements.md.
+FROM debian:bookworm-slim AS wireguard-go-2022
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends wireguard-go
+
+FROM debian:trixie-slim AS system
+COPY --from=wireguard-go-2022 /usr/bin/wireguard-go /usr/local/bin/wireguard-go-2022
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
   && apt-get install -q -y --no-install-recommends \
     conntrack fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
-  && /build/newest-wireguard-go \
   && rm -rf /var/lib/apt/lists/*
 COPY collect /build/
 
