@@ -52,6 +52,10 @@ abstract class AgentCommand implements Callable<Integer> {
         return null;
     }
 
+    void notifySystemd() {
+        NodeReadiness.notifySystemd(() -> NodeReadiness.problem(nodeOptions.store()));
+    }
+
     /** Runs a node that has joined before. Returns whether to join again. */
     boolean resume(LocalNodeStore store) throws IOException, InterruptedException {
         IdentityStore.Identity identity = store.identity();
@@ -149,6 +153,9 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             NodeName nodeName = credential.nodeName(name);
             credential.validate(managerOption.addressStrings());
+            if (!setupOnly.isEnabled()) {
+                notifySystemd();
+            }
             boolean joins = true;
             if (credential.canResume(nodeOptions.store())) {
                 resumed = true;
@@ -276,6 +283,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
+            notifySystemd();
             var unused = resume(nodeOptions.store());
             return 0;
         }

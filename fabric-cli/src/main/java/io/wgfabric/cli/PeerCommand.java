@@ -57,6 +57,7 @@ public @Command(
     AgentCommand.JoinCommand.class,
     AgentCommand.RunCommand.class,
     PeerCommand.StatusCommand.class,
+    PeerWaitCommand.class,
     PeerLoginCommand.class,
     PeerCommand.RotateCommand.class,
     PeerCommand.AdvertiseCommand.class,

@@ -20,6 +20,7 @@ import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
+import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
@@ -34,6 +35,7 @@ import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.System.Logger;
@@ -42,8 +44,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -122,8 +126,13 @@ final class ServerCommand {
             CommandLine commandLine = Objects.requireNonNull(spec).commandLine();
             PrintWriter out = commandLine.getOut();
             PrintWriter err = commandLine.getErr();
+            var started = new AtomicReference<@Nullable ManagerServer>();
+            if (!exitsAfterStart()) {
+                NodeReadiness.notifySystemd(() -> readinessProblem(started.get()));
+            }
             ManagerServer server =
                     start(options, environment(err, options.replication()).withPassphrase(passphrase));
+            started.set(server);
             if (exitsAfterStart()) {
                 try (server) {
                     printStartupMessage(server, options, out);
@@ -149,6 +158,15 @@ final class ServerCommand {
             }
             removeHook(shutdownHook);
             return removed || failure != null ? 1 : 0;
+        }
+
+        private Optional<String> readinessProblem(@Nullable ManagerServer server) {
+            if (server == null) {
+                return Optional.of("the manager is still starting");
+            }
+            return !server.settings().tunnel()
+                    ? Optional.empty()
+                    : NodeReadiness.problem(new LocalNodeStore(PeerDataDirectory.findAgent(options.dataDir())));
         }
 
         private String remedyFor(Throwable failure) throws IOException {

@@ -241,6 +241,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
                 reporter.filterStatus().warning(),
                 reporter.reconcileError(),
                 reporter.rejection(),
+                loop.trafficProblem(),
                 paths.lastReport());
     }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param filterWarning why the packet filter is not installed, and the consequence; null if it is
  * @param reconcileError why the netmap is not completely applied and stored; null if it is
  * @param rejection why the managers reject the node's heartbeats; null if they do not
+ * @param trafficProblem why the node cannot pass traffic; null if it can
  */
 public record AgentState(
         @Nullable Exclusion exclusion,
@@ -20,7 +21,9 @@ public record AgentState(
         @Nullable String filterWarning,
         @Nullable String reconcileError,
         @Nullable String rejection,
+        @Nullable String trafficProblem,
         PathReport paths) {
     /** Stands in for the state of an agent that is stopped or does not respond. */
-    public static final AgentState UNKNOWN = new AgentState(null, null, null, null, null, PathReport.INITIAL);
+    public static final AgentState UNKNOWN =
+            new AgentState(null, null, null, null, null, "the agent is not running", PathReport.INITIAL);
 }

@@ -166,7 +166,7 @@ class ReconcileLoopTest {
     void keepsTunnelDownUntilPolicyCanBeEnforced() throws InterruptedException {
         filterStatus = new PacketFilterStatus("nft is not installed", true, List.of(), List.of());
         assertEquals(List.of("packet filter", "tear down", "leak guard", "routes"), runPass());
-        assertEquals("the access policy cannot be enforced", agent.loop().trafficProblem());
+        assertEquals("the packet filter is not active", agent.loop().trafficProblem());
 
         filterStatus = PacketFilterStatus.ACTIVE;
         assertEquals(FIRST_PASS, runPass());

@@ -1,7 +1,11 @@
 package io.wgfabric.cli.migration;
 
+import static io.wgfabric.agent.internal.system.JsonOutput.text;
+
 import io.wgfabric.agent.internal.firewall.HostInterfaces;
+import io.wgfabric.agent.internal.routing.HostRoute;
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.JsonOutput;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -55,8 +59,6 @@ final class HostInspector {
 
     private static final Pattern SOCKET =
             Pattern.compile("(?m)^\\w+ +(LISTEN|UNCONN|ESTAB) +\\d+ +\\d+ +([^% ]+)%?(\\S*):(\\d+) +([^% ]+)\\S*:\\S+");
-    private static final Pattern ADDRESS = Pattern.compile(" inet6? (\\S+) .*scope global");
-    private static final Pattern ROUTE = Pattern.compile("(?m)^(default|[0-9a-f]*[.:]\\S+) (?:.*? )?dev (\\S+)");
 
     /** A cutover must finish even if the operator's terminal closes. */
     private final ProcessRunner runner = ProcessRunner.detached();
@@ -93,10 +95,11 @@ final class HostInspector {
     }
 
     RunningServer readInterface(String name) {
-        List<AddressWithPrefix> addresses = ADDRESS.matcher(output("ip", "-o", "address", "show", "dev", name))
-                .results()
-                .map(match -> AddressWithPrefix.parse(match.group(1)))
-                .toList();
+        List<AddressWithPrefix> addresses = JsonOutput.read(
+                JsonOutput.entries(output("ip", "-json", "-Numeric", "address", "show", "dev", name))
+                        .flatMap(link -> link.path("addr_info").valueStream())
+                        .filter(entry -> text(entry, "scope").equals("0")),
+                entry -> AddressWithPrefix.parse(text(entry, "local") + "/" + text(entry, "prefixlen")));
         return new RunningServer(name, WgQuickFile.parse(output("wg", "showconf", name)), addresses);
     }
 
@@ -149,14 +152,11 @@ final class HostInspector {
         List<Route> routes = new ArrayList<>();
         List<FirewallRule> rules = new ArrayList<>();
         for (boolean v4 : new boolean[] {true, false}) {
-            ROUTE.matcher(output("ip", "-o", v4 ? "-4" : "-6", "route"))
-                    .results()
-                    .filter(match -> !overlayInterfaces.contains(match.group(2)))
-                    .forEach(match -> routes.add(new Route(
-                            match.group(1).equals("default")
-                                    ? defaultRoute(v4)
-                                    : AddressWithPrefix.parse(match.group(1)).subnet(),
-                            match.group(2))));
+            HostRoute.list(JsonOutput.entries(output("ip", "-json", "-Numeric", v4 ? "-4" : "-6", "route")), v4)
+                    .stream()
+                    .filter(route ->
+                            route.isUnicast() && !route.link().isEmpty() && !overlayInterfaces.contains(route.link()))
+                    .forEach(route -> routes.add(new Route(route.destination(), route.link())));
             String family = v4 ? "ip" : "ip6";
             rules.addAll(FirewallRule.parseIptables(family, output(family + "tables-save")));
         }

@@ -50,7 +50,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
         });
     }
 
-    /** Returns the nodes whose resolver forwards queries to the agent. */
+    /** Returns the nodes whose resolver forwards queries to the agent even if the hosts file has all names. */
     private List<NodeDriver> nodesUsingAgentDns() {
         return nodes.values().stream()
                 .filter(node -> node != nodes.get("libc-bin"))
@@ -117,20 +117,20 @@ final class DnsResolutionTest extends NamespaceTestBase {
         cluster.runCliJson("dns", "add", "*.apps", "A", "10.3.1.81");
         cluster.runCliJson("dns", "add", "_api._tcp", "SRV", "10 5 7443 m1");
         cluster.runCliJson("dns", "add", "_api._tcp", "TXT", "v=1");
-        awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 wiki.apps.fabric.internal", "10.3.1.81");
-        awaitOutput(nodesUsingAgentDns(), "dig +short SRV _api._tcp.fabric.internal", 10);
-        awaitOutput(nodesUsingAgentDns(), "dig +short TXT _api._tcp.fabric.internal", "\"v=1\"");
+        awaitOutput(nodes.values(), "getent ahostsv4 wiki.apps.fabric.internal", "10.3.1.81");
+        awaitOutput(nodes.values(), "dig +short SRV _api._tcp.fabric.internal", 10);
+        awaitOutput(nodes.values(), "dig +short TXT _api._tcp.fabric.internal", "\"v=1\"");
     }
 
     @Order(2)
     @Test
     void forwardsPrivateDomainToUpstream() {
-        awaitOutput(nodesUsingAgentDns(), "dig +short wiki.corp.example", "");
+        awaitOutput(nodes.values(), "dig +short wiki.corp.example", "");
         cluster.runCliJson(
                 "dns", "upstream", "corp.example", db.v4() + ":54", db.v4().toString());
-        awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 wiki.corp.example", "10.3.1.80");
+        awaitOutput(nodes.values(), "getent ahostsv4 wiki.corp.example", "10.3.1.80");
         cluster.runCliJson("dns", "upstream", "corp.example", "none");
-        awaitOutput(nodesUsingAgentDns(), "dig +short wiki.corp.example", "");
+        awaitOutput(nodes.values(), "dig +short wiki.corp.example", "");
     }
 
     @Order(3)

@@ -188,23 +188,19 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
 
     @Order(8)
     @Test
-    void nodeWithoutNftKeepsItsTunnelDownUnderAPolicy() {
+    void nodeWithoutNftKeepsItsTunnelDown() {
+        removePolicy();
         NamespaceTestHost host = addHost("bare");
         NodeDriver bare = cluster.addPeer(host);
         peer.host().awaitPing(bare.v4());
         bare.kill();
         withoutNft(host);
         bare.relaunch();
+        String reason = "the tunnel is down because its packet filter is not active: nft is not installed";
         await(
                 "the node to report the missing program",
-                () -> cluster.restClient()
-                        .get("/v1/nodes/bare")
-                        .toString()
-                        .contains("cannot receive connectivity checks: nft is not installed"));
-
-        setPolicy("{from: ['tag:peer'], to: ['tag:router']}");
-        assertFalse(peer.host().isConnectionRefused(bare.v4(), 22), "the node must not accept forbidden traffic");
-        String reason = "the tunnel is down because the access policy cannot be enforced: nft is not installed";
+                () -> cluster.restClient().get("/v1/nodes/bare").toString().contains(reason));
+        assertFalse(peer.host().isConnectionRefused(bare.v4(), 22), "the node must not accept unfiltered traffic");
         var info = cluster.restClient().get("/v1/nodes/bare");
         assertEquals("offline", info.path("status").asString());
         for (String text : List.of(
@@ -214,7 +210,6 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
             assertTrue(text.contains(reason), text);
         }
 
-        removePolicy();
         bare.kill();
         host.setWrapper(List.of());
         bare.restart();

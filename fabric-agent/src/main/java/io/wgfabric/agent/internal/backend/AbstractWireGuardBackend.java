@@ -96,6 +96,9 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         return readState(name, Set.of());
     }
 
+    /** Like {@link #readState(String, Set)}, but returns null if WireGuard has no such interface. */
+    abstract @Nullable WireGuardState findState(String name, @Nullable Set<PublicKey> peerFilter);
+
     abstract void create(String name);
 
     /** Throws if the WireGuard implementation does not behave as the agent requires. */
@@ -134,6 +137,21 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     @Override
     public final ObservedWireGuardState read(Set<PublicKey> peers) {
         return read(cache.getUnlessChanged(), peers);
+    }
+
+    @Override
+    public final ObservedWireGuardState readPeers() {
+        return new ObservedWireGuardState(
+                readPeers(names.get(ObservedWireGuardState.MAIN), null),
+                readPeers(names.get(ObservedWireGuardState.SPARE), null));
+    }
+
+    private ObservedInterfaceState readPeers(String name, @Nullable Set<PublicKey> peerFilter) {
+        WireGuardState state = findState(name, peerFilter);
+        return state == null || !ownKeys.contains(state.publicKey())
+                ? ObservedInterfaceState.absent()
+                : new ObservedInterfaceState(
+                        true, true, 0, state.publicKey(), state.listenPort(), Set.of(), state.peers(), Map.of());
     }
 
     @Override
@@ -322,23 +340,33 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
     @Override
     public final void tearDown() {
-        cache.invalidate();
-        for (String name : List.of(names.get(ObservedWireGuardState.SPARE), names.get(ObservedWireGuardState.MAIN))) {
-            if (existsAndIsOwned(name)) {
-                delete(name);
-                ownInterfaces.remove(name);
-            } else {
-                cleanUp(name);
-            }
+        try {
+            tearDown(names.get(ObservedWireGuardState.SPARE));
+        } finally {
+            tearDown(names.get(ObservedWireGuardState.MAIN));
         }
-        cache.invalidate();
     }
 
-    /** Falls back to the last read, because an interface that can no longer be configured must still be deleted. */
+    private void tearDown(String name) {
+        cache.invalidate();
+        if (existsAndIsOwned(name)) {
+            delete(name);
+            ownInterfaces.remove(name);
+        } else {
+            cleanUp(name);
+        }
+    }
+
+    /**
+     * An interface that can pass traffic has this node's key, so only the others depend on {@code ip}. Falls back to the
+     * last read, because an interface that can no longer be configured must still be deleted.
+     */
     private boolean existsAndIsOwned(String name) {
         try {
-            return read(name, iproute.query(List.of(name)).get(name), Set.of()).exists();
-        } catch (NetworkConfigException e) {
+            return readPeers(name, Set.of()).exists()
+                    || read(name, iproute.query(List.of(name)).get(name), Set.of())
+                            .exists();
+        } catch (RuntimeException e) {
             if (ownInterfaces.contains(name)) {
                 return true;
             }

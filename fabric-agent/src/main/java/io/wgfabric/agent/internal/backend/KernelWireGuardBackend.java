@@ -30,9 +30,18 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
 
     @Override
     WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter) {
+        return parse(name, runner.run("wg", "show", name, "dump"), peerFilter);
+    }
+
+    @Override
+    @Nullable WireGuardState findState(String name, @Nullable Set<PublicKey> peerFilter) {
         ProcessRunner.Result result = runner.run("wg", "show", name, "dump");
-        Iproute2Client.checkSuccess(result, "interface " + name + " is not a WireGuard interface");
-        return WgToolCodec.parse(result.stdout(), peerFilter);
+        return result.stderr().contains("No such device") ? null : parse(name, result, peerFilter);
+    }
+
+    private static WireGuardState parse(String name, ProcessRunner.Result dump, @Nullable Set<PublicKey> peerFilter) {
+        Iproute2Client.checkSuccess(dump, "interface " + name + " is not a WireGuard interface");
+        return WgToolCodec.parse(dump.stdout(), peerFilter);
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -318,7 +319,16 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
         int zone = text.indexOf('%');
         int end = text.indexOf(']');
         String plain = zone > 0 && end > zone ? text.substring(0, zone) + text.substring(end) : text;
-        return plain.equals("(none)") ? null : Endpoint.parse(plain);
+        return plain.equals("(none)") ? null : readOrNull(plain, Endpoint::parse);
+    }
+
+    /** Returns null for a value of an unknown form. Its peer must still be listed, or it could not be removed. */
+    static <T> @Nullable T readOrNull(String text, Function<String, T> parser) {
+        try {
+            return parser.apply(text);
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
     }
 
     static Prefix parsePrefix(String text) {
@@ -343,7 +353,9 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
         /** @param psks the PSKs, by the index that replaced each of them */
         void read(String name, String value, List<PresharedKey> psks) {
             switch (name) {
-                case "allowed_ip" -> allowedIps.add(parsePrefix(value));
+                case "allowed_ip" ->
+                    Optional.ofNullable(readOrNull(value, UapiCodec::parsePrefix))
+                            .ifPresent(allowedIps::add);
                 case "endpoint" -> endpoint = parseEndpoint(value);
                 case "persistent_keepalive_interval" -> keepaliveSeconds = Integer.parseInt(value);
                 case "last_handshake_time_sec" -> handshakeSeconds = Long.parseLong(value);

@@ -101,6 +101,11 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     }
 
     @Override
+    @Nullable WireGuardState findState(String name, @Nullable Set<PublicKey> peerFilter) {
+        return socket(name).isListening() ? readState(name, peerFilter) : null;
+    }
+
+    @Override
     public Map<PublicKey, PeerTraffic> traffic() {
         return UapiCodec.parseTraffic(fetchConfig(mainInterface));
     }

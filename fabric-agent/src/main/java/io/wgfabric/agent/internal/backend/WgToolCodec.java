@@ -16,6 +16,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -100,10 +101,10 @@ final class WgToolCodec {
                 continue;
             }
             String[] columns = line.split("\t", -1);
-            if (columns.length < PEER_COLUMNS) {
-                throw new NetworkConfigException("cannot parse the output of 'wg show dump'");
+            PublicKey key = columns.length < PEER_COLUMNS ? null : UapiCodec.readOrNull(columns[0], PublicKey::parse);
+            if (key != null) {
+                peers.put(key, parsePeer(columns, psks));
             }
-            peers.put(PublicKey.parse(columns[0]), parsePeer(columns, psks));
         }
         return new WireGuardState(parseKey(interfaceColumns[1]), Integer.parseInt(interfaceColumns[2]), peers);
     }
@@ -118,7 +119,7 @@ final class WgToolCodec {
         while (lineStart < dump.length) {
             int start = indexOf(dump, lineStart, '\t') + 1;
             int end = indexOf(dump, start, '\t');
-            if (end - start == KEY_CHARACTERS) {
+            if (end - start == KEY_CHARACTERS && end < indexOf(dump, lineStart, '\n') && dump[end - 1] == '=') {
                 byte[] text = Arrays.copyOfRange(dump, start, end);
                 byte[] key = Base64.getDecoder().decode(text);
                 keys.add(PresharedKey.of(key));
@@ -148,7 +149,7 @@ final class WgToolCodec {
         Set<Prefix> allowedIps = new TreeSet<>();
         if (!columns[3].equals(NONE)) {
             for (String prefix : columns[3].split(",", -1)) {
-                allowedIps.add(Prefix.parse(prefix));
+                Optional.ofNullable(UapiCodec.readOrNull(prefix, Prefix::parse)).ifPresent(allowedIps::add);
             }
         }
         long handshake = Long.parseLong(columns[4]);

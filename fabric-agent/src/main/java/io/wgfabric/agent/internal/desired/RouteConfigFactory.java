@@ -2,6 +2,8 @@ package io.wgfabric.agent.internal.desired;
 
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
+import io.wgfabric.agent.internal.underlay.RoutedNetworkLocator;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
@@ -46,6 +48,8 @@ public final class RouteConfigFactory {
     private final LocalNodeStore store;
     private final ProxySettings proxies;
     private final boolean userspace;
+
+    private final RoutedNetworkLocator locator;
     private final Map<String, Set<Endpoint>> resolved = new ConcurrentHashMap<>();
 
     private @Nullable NodeId exitNode;
@@ -60,6 +64,7 @@ public final class RouteConfigFactory {
         this.store = store;
         proxies = ProxySettings.forRole(store.identity().role());
         userspace = store.identity().runsInUserspace();
+        locator = new RoutedNetworkLocator(store.files());
     }
 
     /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
@@ -93,11 +98,15 @@ public final class RouteConfigFactory {
                 : Stream.concat(attached.stream(), unwanted.stream()).toList();
     }
 
+    public RoutedNetworkLocator locator() {
+        return locator;
+    }
+
     public RouteConfig create(
             Netmap netmap,
             Member self,
             DesiredWireGuardState desired,
-            Set<Prefix> physicalNetworks,
+            LocalNetworkMonitor networks,
             Set<Integer> agentPorts,
             Collection<String> managers) {
         Set<Integer> ports = new TreeSet<>(ports(self));
@@ -111,15 +120,18 @@ public final class RouteConfigFactory {
         List<Prefix> remoteSubnets = Stream.concat(desired.pools().stream(), deviceRoutes)
                 .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
                 .toList();
+        List<Prefix> localRanges = locator.localRanges(netmap, self, networks.ownAddresses());
         return new RouteConfig(
                 desired.addresses(),
                 netmap.pools(),
                 remoteSubnets,
-                Prefix.intersection(remoteSubnets, unwanted),
+                Prefix.intersection(
+                        remoteSubnets,
+                        Stream.concat(unwanted.stream(), localRanges.stream()).toList()),
                 self.subnetRoutes().stream()
                         .filter(network -> network.length() > 0)
                         .toList(),
-                physicalNetworks,
+                networks.physicalNetworks(),
                 ports,
                 agentPorts,
                 self.api() == null ? Set.of() : Set.of(port(self.api())),

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.dns;
 import static io.wgfabric.agent.internal.dns.HostResolverConfig.DNS_PORT;
 
 import io.wgfabric.agent.internal.firewall.DnsRedirectRules;
+import io.wgfabric.agent.internal.firewall.HostDnsRules;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
@@ -55,6 +56,8 @@ public final class DnsConfigurator {
     private final List<String> underlayHosts;
     private final HostNamePublisher names;
     private final @Nullable DnsRedirectRules redirects;
+    private final HostQueryInterceptor interceptor;
+
     private final DeviceSubnetMarker deviceSubnets = new DeviceSubnetMarker();
     private final Optional<UnderlayDnsServer> underlayServer = UnderlayDnsServer.fromEnvironment(System.getenv());
     private volatile DnsServer.@Nullable DnsConfig config;
@@ -71,6 +74,8 @@ public final class DnsConfigurator {
     public DnsConfigurator(IdentityStore.Identity identity, List<String> preferredManagers, NftablesFirewall firewall) {
         interfaceName = String.valueOf(identity.interfaceName());
         redirects = identity.interfaceName() == null ? null : new DnsRedirectRules(firewall, interfaceName);
+        interceptor = new HostQueryInterceptor(
+                new HostDnsRules(firewall, interfaceName), () -> Objects.requireNonNull(config));
         managesHostDns = identity.interfaceName() != null && !HostsFile.isShared();
         underlayHosts = Stream.of(
                         identity.managers().stream(),
@@ -130,11 +135,17 @@ public final class DnsConfigurator {
         }
         Address address = self.addresses().get(0);
         SystemDnsService resolver = managesHostDns ? SystemDnsService.detect(resolvConf) : SystemDnsService.NONE;
-        List<Endpoint> upstreams =
-                resolver == SystemDnsService.RESOLVCONF ? hostResolver.serversOtherThan(address) : List.of();
+        boolean intercepts =
+                enabled && managesHostDns && resolver == SystemDnsService.NONE && HostQueryInterceptor.isNeeded(netmap);
+        List<Endpoint> upstreams = intercepts
+                ? hostResolver.serversOrDefault().stream()
+                        .filter(server -> !addresses.contains(server.address()))
+                        .toList()
+                : resolver == SystemDnsService.RESOLVCONF ? hostResolver.serversOtherThan(address) : List.of();
         boolean listed = hostResolver.servers().contains(new Endpoint(address, DNS_PORT));
         var recursion = new DnsServer.Recursion(hostResolver.serversOtherThan(address), exitClients, containers);
         config = new DnsServer.DnsConfig(netmap, upstreams, addresses, names, exitDns, recursion);
+        interceptor.intercept(intercepts ? upstreams : List.of());
         // resolv.conf cannot name a port.
         Endpoint server = new Endpoint(address, resolver == SystemDnsService.RESOLVCONF ? DNS_PORT : DnsServer.PORT);
         // The agent would forward to itself if it took the place of an upstream server on this host.
@@ -273,6 +284,7 @@ public final class DnsConfigurator {
         names.clear();
         unregister(SystemDnsService.detect(managesHostDns ? SystemDnsService.readResolvConf() : ""));
         registration = null;
+        interceptor.intercept(List.of());
         Optional.ofNullable(redirects).ifPresent(DnsRedirectRules::remove);
         release();
     }
@@ -280,6 +292,7 @@ public final class DnsConfigurator {
     /** Stops the DNS servers and leaves the hosts file unchanged. */
     public void release() {
         names.close();
+        interceptor.close();
         underlayServer.ifPresent(UnderlayDnsServer::close);
         listeners.listenOn(Set.of());
     }

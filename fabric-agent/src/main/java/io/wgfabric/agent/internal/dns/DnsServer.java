@@ -109,6 +109,8 @@ public final class DnsServer implements AutoCloseable {
     private final RateLimiter rateLimiter =
             new RateLimiter(System::nanoTime, BURST_PER_CLIENT, QUERIES_PER_SECOND_PER_CLIENT);
     private final List<Thread> listeners;
+    private final Supplier<DnsResolver> resolvers;
+
     private @Nullable DnsResolver resolver;
 
     /** Starts a DNS server on the given endpoint, over UDP and TCP. */
@@ -118,11 +120,23 @@ public final class DnsServer implements AutoCloseable {
 
     /** @param isLocal selects the clients that get the same answers as this host */
     DnsServer(Endpoint endpoint, Supplier<DnsConfig> config, Predicate<Address> isLocal) throws IOException {
+        this(endpoint.address(), endpoint.port(), config, isLocal, DnsResolver::new);
+    }
+
+    /** @param port 0 for any free port */
+    DnsServer(
+            Address address,
+            int port,
+            Supplier<DnsConfig> config,
+            Predicate<Address> isLocal,
+            Supplier<DnsResolver> resolvers)
+            throws IOException {
         this.isLocal = isLocal;
-        bindAddress = endpoint.address();
+        this.resolvers = resolvers;
+        bindAddress = address;
         this.config = config;
         try {
-            tcpSocket.bind(new InetSocketAddress(bindAddress.toInetAddress(), endpoint.port()));
+            tcpSocket.bind(new InetSocketAddress(bindAddress.toInetAddress(), port));
             udpSocket.bind(tcpSocket.getLocalSocketAddress());
         } catch (IOException e) {
             closeSockets();
@@ -153,6 +167,10 @@ public final class DnsServer implements AutoCloseable {
         return domains;
     }
 
+    int port() {
+        return tcpSocket.getLocalPort();
+    }
+
     private static Thread daemon(Runnable task) {
         Thread thread = new Thread(task, "fabric-dns");
         thread.setDaemon(true);
@@ -178,7 +196,7 @@ public final class DnsServer implements AutoCloseable {
 
     private synchronized DnsResolver resolver() {
         if (resolver == null) {
-            resolver = new DnsResolver();
+            resolver = resolvers.get();
         }
         return resolver;
     }
@@ -220,7 +238,7 @@ public final class DnsServer implements AutoCloseable {
     private void accept() throws IOException {
         Socket socket = tcpSocket.accept();
         Address from = Address.of(socket.getInetAddress());
-        boolean hasCapacity = (from.equals(bindAddress) || connections.size() < MAX_CONNECTIONS)
+        boolean hasCapacity = (isLocal.test(from) || connections.size() < MAX_CONNECTIONS)
                 && Collections.frequency(connections, from) < MAX_CONNECTIONS_PER_CLIENT;
         if (hasCapacity && admit(config.get(), from) != null) {
             connections.add(from);

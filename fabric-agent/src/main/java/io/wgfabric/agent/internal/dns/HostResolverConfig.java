@@ -56,6 +56,11 @@ record HostResolverConfig(List<Endpoint> servers, List<String> searchDomains, bo
         }
     }
 
+    /** Without a {@code nameserver} line, programs query the local machine. */
+    List<Endpoint> serversOrDefault() {
+        return servers.isEmpty() ? List.of(new Endpoint(Address.parse("127.0.0.1"), DNS_PORT)) : servers;
+    }
+
     List<Endpoint> serversOtherThan(Address address) {
         return servers.stream()
                 .filter(server -> !server.address().equals(address))

@@ -24,7 +24,7 @@ enum SystemDnsService {
     RESOLVCONF,
     /**
      * The host has no supported resolver. Another program manages {@code /etc/resolv.conf}, so the agent does not
-     * change that file.
+     * change that file, and {@linkplain HostQueryInterceptor intercepts queries} instead.
      */
     NONE;
 

@@ -9,9 +9,8 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Records the packets that the packet filter drops, and reads the records back from nftables. Thread-safe. */
 public final class DropStatistics {
@@ -20,8 +19,7 @@ public final class DropStatistics {
     /** The maximum number of denied connections that are recorded per address family. */
     private static final int MAX_DENIED = 128;
 
-    private static final Pattern COUNTER = Pattern.compile("counter (\\w+) \\{\\s*packets (\\d+)");
-    private static final Pattern DENIED = Pattern.compile("([0-9a-f.:]+) \\. ([0-9a-f.:]+) \\. (6|17) \\. (\\d+)");
+    private static final Map<String, String> PROTOCOLS = Map.of("6", "tcp", "17", "udp");
 
     private final NftablesFirewall firewall;
     private final String table;
@@ -69,9 +67,8 @@ public final class DropStatistics {
 
     /** Returns the number of dropped packets. Empty without a filter. */
     public synchronized Map<DropReason, Long> totals() {
-        Map<String, Long> counters = COUNTER.matcher(firewall.list("counters table inet " + table))
-                .results()
-                .collect(Collectors.toMap(match -> match.group(1), match -> Long.parseLong(match.group(2))));
+        Map<String, Long> counters =
+                firewall.list("counters table inet " + table).counters();
         for (DropReason reason : DropReason.values()) {
             Long count = counters.get(reason.chain());
             if (count != null) {
@@ -87,14 +84,21 @@ public final class DropStatistics {
     /** Returns the connections denied in the last ten minutes, or since the rules changed if that is more recent. */
     public List<DeniedConnection> recentlyDenied() {
         return Stream.of(true, false)
-                .flatMap(v4 -> DENIED.matcher(firewall.list("set inet " + table + " denied_" + family(v4)))
-                        .results())
-                .filter(match -> !match.group(4).equals("0"))
-                .map(match -> new DeniedConnection(
-                        Address.parse(match.group(1)),
-                        Address.parse(match.group(2)),
-                        PortRange.parse((match.group(3).equals("6") ? "tcp/" : "udp/") + match.group(4))))
+                .flatMap(v4 -> firewall.list("set inet " + table + " denied_" + family(v4))
+                        .objects("set"))
+                .flatMap(set -> NftablesListing.elements(set, DropStatistics::parseDenied).stream())
                 .sorted(Comparator.comparing(DeniedConnection::from).thenComparing(DeniedConnection::toString))
                 .toList();
+    }
+
+    private static @Nullable DeniedConnection parseDenied(NftablesListing.Element element) {
+        List<String> fields = element.fields();
+        String protocol = fields.size() == 4 ? PROTOCOLS.get(fields.get(2)) : null;
+        return protocol == null || fields.get(3).equals("0")
+                ? null
+                : new DeniedConnection(
+                        Address.parse(fields.get(0)),
+                        Address.parse(fields.get(1)),
+                        PortRange.parse(protocol + "/" + fields.get(3)));
     }
 }

@@ -115,9 +115,9 @@ public final class FirewallAllowRules {
             return;
         }
         // Read the current state from nftables, because firewall-cmd is slow.
-        String rules = runner.run("nft", "list", "table", "inet", "firewalld").text();
-        for (String name : rules.isEmpty() ? Set.<String>of() : interfaces) {
-            if (rules.contains("iifname \"" + name + '"') != desired) {
+        NftablesListing rules = NftablesListing.read(runner, "table inet firewalld");
+        for (String name : rules.objects("table").findAny().isEmpty() ? Set.<String>of() : interfaces) {
+            if (rules.mentions(name) != desired) {
                 String change = (desired ? "--add-interface=" : "--remove-interface=") + name;
                 ProcessRunner.Result result =
                         PrivilegedHelper.run(runner, List.of(FIREWALL_CMD, TRUSTED_ZONE, change), new byte[0]);

@@ -1,6 +1,9 @@
 package io.wgfabric.agent.internal.firewall;
 
+import static io.wgfabric.agent.internal.system.JsonOutput.text;
+
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.JsonOutput;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Finds host firewall chains that block overlay traffic. Those that {@link FirewallAllowRules} has opened
@@ -20,10 +23,11 @@ import java.util.stream.Stream;
  * interfaces. Each result includes a command that fixes it. Explicit drop rules are not detected.
  */
 public final class FirewallConflictDetector {
-    private static final Pattern TABLE = Pattern.compile("table (\\S+) (\\S+) \\{");
-    private static final Pattern LISTED_TABLE = Pattern.compile("table \\w+ ([\\w.-]+)");
-    private static final Pattern CHAIN = Pattern.compile("\\s*chain (\\S+) \\{");
-    private static final Pattern DROP_POLICY = Pattern.compile("\\s*type filter hook (input|forward) .*policy drop;.*");
+
+    /** The names that can be part of a command without quoting. */
+    private static final Pattern PLAIN_NAME = Pattern.compile("[\\w./-]+");
+
+    private static final Map<String, Hook> HOOKS = Map.of("input", Hook.INPUT, "forward", Hook.FORWARD);
 
     private FirewallConflictDetector() {}
 
@@ -82,11 +86,11 @@ public final class FirewallConflictDetector {
                     findInIptables(program, runner.run(program, "-w", "5", "-S").text(), interfaces));
         }
         if (NftablesFirewall.isInstalled()) {
-            String chains = runner.run("nft", "list", "chains").text();
+            NftablesListing chains = NftablesListing.read(runner, "chains");
             findLeftoverTables(interfaces, runner).ifPresent(conflicts::add);
             for (DropChain dropChain : parseDropChains(chains)) {
-                String chain = runner.run(dropChain.command("list chain")).text();
-                if (!interfaces.stream().allMatch(name -> chain.contains('"' + name + '"'))) {
+                NftablesListing chain = NftablesListing.read(runner, "chain " + dropChain.path());
+                if (!interfaces.stream().allMatch(chain::mentions)) {
                     conflicts.add(dropChain.toConflict(interfaces));
                 }
             }
@@ -102,11 +106,12 @@ public final class FirewallConflictDetector {
         if (!NftablesFirewall.isInstalled()) {
             return Optional.empty();
         }
-        String listing = runner.run("nft", "list", "tables").text();
+        NftablesListing listing = NftablesListing.read(runner, "tables");
         List<String> tables = tablesOfOtherNodes(listing, interfaces);
         if (!tables.isEmpty()) {
             Set<String> existing = new TreeSet<>(interfaces);
-            runner.run("ip", "-brief", "link").text().lines().forEach(line -> existing.add(line.split(" ", 2)[0]));
+            JsonOutput.entries(runner.run("ip", "-json", "link").text())
+                    .forEach(link -> existing.add(text(link, "ifname")));
             tables = tablesOfOtherNodes(listing, existing);
         }
         return tables.isEmpty()
@@ -118,15 +123,16 @@ public final class FirewallConflictDetector {
     }
 
     /**
-     * Returns the lines of {@code nft list tables} that name an agent's table, except those of the nodes with these main
+     * Returns {@code table FAMILY NAME} for the agents' tables in a listing, except those of the nodes with these main
      * interfaces. It also omits a table that has a copy, which proves that its agent is running.
      */
-    static List<String> tablesOfOtherNodes(String listing, Set<String> interfaces) {
+    static List<String> tablesOfOtherNodes(NftablesListing listing, Set<String> interfaces) {
         Map<String, String> lines = new TreeMap<>();
-        listing.lines()
-                .map(LISTED_TABLE::matcher)
-                .filter(line -> line.matches() && HostResources.isAgentTable(line.group(1)))
-                .forEach(line -> lines.put(line.group(1), line.group()));
+        listing.objects("table")
+                .filter(table ->
+                        HostResources.isAgentTable(text(table, "name")) && hasPlainNames(table, "family", "name"))
+                .forEach(table ->
+                        lines.put(text(table, "name"), "table " + text(table, "family") + " " + text(table, "name")));
         for (String name : List.copyOf(lines.keySet())) {
             String original = NftablesFlushProtection.originalOf(name);
             if (!original.equals(name)) {
@@ -161,40 +167,35 @@ public final class FirewallConflictDetector {
 
     /** An nftables base chain whose policy is drop. */
     record DropChain(String family, String table, String chain, Hook hook) {
-        private String[] command(String verb) {
-            return ("nft " + verb + ' ' + family + ' ' + table + ' ' + chain).split(" ", -1);
+        private String path() {
+            return family + ' ' + table + ' ' + chain;
         }
 
         private Conflict toConflict(Set<String> interfaces) {
             String names = String.join(", ", new TreeSet<>(interfaces));
-            String fix = String.join(" ", command("insert rule")) + " iifname { " + names + " } accept";
+            String fix = "nft insert rule " + path() + " iifname { " + names + " } accept";
             return new Conflict(hook, hook.summaryPrefix + chain + " of table " + table + ")", fix);
         }
     }
 
     /** Finds other programs' chains with a drop policy in the output of {@code nft list chains}. */
-    static List<DropChain> parseDropChains(String listing) {
-        List<DropChain> chains = new ArrayList<>();
-        String family = "";
-        String table = "";
-        String chain = "";
-        for (String line : listing.lines().toList()) {
-            Matcher tableMatcher = TABLE.matcher(line);
-            Matcher chainMatcher = CHAIN.matcher(line);
-            Matcher policyMatcher = DROP_POLICY.matcher(line);
-            if (tableMatcher.matches()) {
-                family = tableMatcher.group(1);
-                table = tableMatcher.group(2);
-            } else if (chainMatcher.matches()) {
-                chain = chainMatcher.group(1);
-            } else if (policyMatcher.matches()
-                    && !HostResources.isAgentTable(table)
-                    && !isIptablesChain(table, chain)) {
-                chains.add(new DropChain(
-                        family, table, chain, policyMatcher.group(1).equals("input") ? Hook.INPUT : Hook.FORWARD));
-            }
-        }
-        return chains;
+    static List<DropChain> parseDropChains(NftablesListing listing) {
+        return JsonOutput.read(listing.objects("chain"), chain -> {
+            Hook hook = HOOKS.get(text(chain, "hook"));
+            String table = text(chain, "table");
+            return hook != null
+                            && text(chain, "policy").equals("drop")
+                            && hasPlainNames(chain, "family", "table", "name")
+                            && !HostResources.isAgentTable(table)
+                            && !isIptablesChain(table, text(chain, "name"))
+                    ? new DropChain(text(chain, "family"), table, text(chain, "name"), hook)
+                    : null;
+        });
+    }
+
+    private static boolean hasPlainNames(JsonNode object, String... fields) {
+        return Stream.of(fields)
+                .allMatch(field -> PLAIN_NAME.matcher(text(object, field)).matches());
     }
 
     private static boolean isIptablesChain(String table, String chain) {

@@ -1,12 +1,13 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.HostResources.Table;
+import io.wgfabric.agent.internal.system.JsonOutput;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.SystemEventMonitor;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -133,12 +134,12 @@ public final class FirstPacketQueue {
     }
 
     private List<String> readIndexes() {
-        return ip(Stream.of(wireGuard, entrance, exit)
-                        .map(name -> "link show up dev " + name)
-                        .toList())
-                .text()
-                .lines()
-                .map(line -> line.split(":", 2)[0])
+        List<String> queries = Stream.of(wireGuard, entrance, exit)
+                .map(name -> "link show up dev " + name)
+                .toList();
+        return JsonOutput.entries(ip(queries).text())
+                .filter(link -> link.has("ifname"))
+                .map(link -> JsonOutput.text(link, "ifindex"))
                 .toList();
     }
 
@@ -181,9 +182,7 @@ public final class FirstPacketQueue {
 
     /** Runs all commands, even if one fails. */
     private ProcessRunner.Result ip(List<String> commands) {
-        return runner.run(
-                List.of("ip", "-oneline", "-force", "-batch", "-"),
-                (String.join("\n", commands) + "\n").getBytes(StandardCharsets.US_ASCII));
+        return Iproute2Client.runJsonBatch(runner, List.of(), commands);
     }
 
     /** Removes the queue, also one that a previous process has left. Starts no process if there is none. */

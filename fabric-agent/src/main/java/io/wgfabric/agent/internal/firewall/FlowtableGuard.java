@@ -71,11 +71,14 @@ final class FlowtableGuard {
         long changes = firewall.changeCount();
         isEnforced = isEnforced && current.equals(filter);
         if (!current.equals(filter) || changes != changeCount) {
-            ProcessRunner.Result listing = runner.run("nft", "list", "flowtables");
+            ProcessRunner.Result listing = NftablesListing.run(runner, "flowtables");
             if (!listing.isSuccess()) {
                 return "cannot list this host's flowtables: " + listing.errorMessage();
             }
-            hasFlowtable = listing.text().contains("\tflowtable ");
+            hasFlowtable = new NftablesListing(listing.text())
+                    .objects("flowtable")
+                    .findAny()
+                    .isPresent();
             filter = current;
             changeCount = changes;
         }

@@ -40,12 +40,16 @@ record ForwardedConnection(Tuple received, Tuple sent) {
         }
     }
 
-    /** Parses a line of {@code conntrack -L}. Returns empty for a protocol that is never offloaded. */
+    /** Parses a line of {@code conntrack -L}. Returns empty if it is unreadable, or for a protocol that is never offloaded. */
     static Optional<ForwardedConnection> parse(String line) {
         Matcher entry = ENTRY.matcher(line);
-        return entry.lookingAt()
-                ? Optional.of(new ForwardedConnection(tuple(entry, 2, 3, 4), tuple(entry, 6, 5, 7)))
-                : Optional.empty();
+        try {
+            return entry.lookingAt()
+                    ? Optional.of(new ForwardedConnection(tuple(entry, 2, 3, 4), tuple(entry, 6, 5, 7)))
+                    : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
 
     private static Tuple tuple(Matcher entry, int client, int server, int port) {

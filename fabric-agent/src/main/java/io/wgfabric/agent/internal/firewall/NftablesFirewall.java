@@ -140,9 +140,9 @@ public final class NftablesFirewall {
         return replacements.getOrDefault(table, 0L);
     }
 
-    /** Returns the numeric output of {@code nft list}, or an empty string if the object does not exist. */
-    String list(String object) {
-        return isInstalled() ? runner.run(NFT, "-n", "list " + object).text() : "";
+    /** Returns the output of {@code nft list}, which is empty if the object does not exist. */
+    NftablesListing list(String object) {
+        return isInstalled() ? NftablesListing.read(runner, object) : new NftablesListing("");
     }
 
     /**
@@ -151,15 +151,16 @@ public final class NftablesFirewall {
      *
      * @param objects the type and name of each object, such as {@code set hosts}
      */
-    String list(String table, NftablesRuleset rules, List<String> objects) {
+    NftablesListing list(String table, NftablesRuleset rules, List<String> objects) {
         String commands = objects.stream()
                 .map(object -> rules.command("list", table, object))
                 .collect(Collectors.joining());
         // Without a home directory, nft keeps no command history.
         ProcessRunner.Result result = runner.run(
-                List.of("env", "HOME=/dev/null", NFT, "-n", "-i"), commands.getBytes(StandardCharsets.US_ASCII));
-        String listing = result.text();
-        return result.isSuccess() && objects.stream().allMatch(object -> listing.contains(object + " {"))
+                List.of("env", "HOME=/dev/null", NFT, "--json", "--numeric", "-i"),
+                commands.getBytes(StandardCharsets.US_ASCII));
+        var listing = new NftablesListing(result.text());
+        return result.isSuccess() && listing.names().containsAll(objects)
                 ? listing
                 : list("table " + rules.qualify(table));
     }
@@ -187,6 +188,15 @@ public final class NftablesFirewall {
     /** Like {@link #apply}, for rules whose absence is safe. After a flush, they are missing until the next call. */
     String applyUnguarded(String table, NftablesRuleset rules) {
         return tryUpdate(table, rules) && !hasUncheckedChanges(table) ? "" : ensureLoaded(table, rules);
+    }
+
+    /**
+     * Installs rules that the kernel deletes when this process ends, however it ends. They take effect shortly after this
+     * call. Their chains run one priority later than the rules say.
+     */
+    void applyWhileRunning(String table, NftablesRuleset rules) {
+        flushGuard.verify(table, this::hasRules);
+        flushGuard.protect(table, rules);
     }
 
     private boolean hasUncheckedChanges(String table) {
@@ -249,7 +259,10 @@ public final class NftablesFirewall {
     }
 
     private boolean hasRules(String table, NftablesRuleset rules) {
-        return list("chain " + rules.qualify(table) + " " + rules.revision()).contains("return");
+        return list("chain " + rules.qualify(table) + " " + rules.revision())
+                .objects("rule")
+                .findAny()
+                .isPresent();
     }
 
     /** Replaces an nftables table. Returns the error from {@code nft}, or an empty string on success. */

@@ -34,6 +34,8 @@ public final class PacketFilter {
     /** Whether the kernel is known to accept the rules of the {@link ConnectionTrackingRenderer}. */
     private boolean overridesNotrack;
 
+    private boolean isLoaded;
+
     /**
      * The destinations that a node serves, and who may connect to them.
      *
@@ -104,6 +106,7 @@ public final class PacketFilter {
      * @return the reason why the rules are not enforced; empty if they are
      */
     public String apply(Config newConfig, HostInterfaces newHost) {
+        isLoaded = false;
         try {
             if (rules == null || !newConfig.equals(config) || !newHost.equals(host)) {
                 rules = render(newConfig, newHost);
@@ -111,7 +114,8 @@ public final class PacketFilter {
                 host = newHost;
             }
             String error = flows.apply(newConfig, rules);
-            return error.isEmpty() ? flowtables.enforce(newConfig, newHost, firewall.replacements(table)) : error;
+            isLoaded = error.isEmpty();
+            return isLoaded ? flowtables.enforce(newConfig, newHost, firewall.replacements(table)) : error;
         } catch (NetworkConfigException e) {
             if (Thread.currentThread().isInterrupted()) {
                 // The agent is stopping, which must leave the tunnel up.
@@ -127,6 +131,11 @@ public final class PacketFilter {
         return overridesNotrack
                 ? filter.extendedBy(ConnectionTrackingRenderer.render(interfaceName, newConfig))
                 : filter;
+    }
+
+    /** Returns whether the last {@link #apply} has installed the rules, even if a flowtable lets connections bypass them. */
+    public boolean isLoaded() {
+        return isLoaded;
     }
 
     public DropStatistics drops() {

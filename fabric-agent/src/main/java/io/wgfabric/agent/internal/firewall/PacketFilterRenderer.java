@@ -88,9 +88,13 @@ public final class PacketFilterRenderer {
         addOutboundCheck("outbound_request", REQUEST);
         addOutboundCheck("outbound_reply", REPLY);
 
+        Chain keepPhysical = keepPhysical();
         table.hook("prerouting", BEFORE_NAT)
                 .add("iifname " + overlay + " goto " + fromOverlay().name())
                 .add("iifname \"lo\" accept")
+                .add(
+                        to(config.forwarding().remoteSubnets()),
+                        "ct direction reply ct status dnat jump " + keepPhysical.name())
                 .add(
                         from(config.forwarding().sites()),
                         to(config.forwarding().remotePrefixes()),
@@ -183,6 +187,32 @@ public final class PacketFilterRenderer {
             }
             chain.add(toRoute, "accept");
         }
+    }
+
+    /**
+     * Keeps a connection on the physical network although a subnet route covers its other end, such as a load balancer in
+     * the host's own VPC. Only a connection with one of the {@link #local} addresses can have used a tunnel.
+     *
+     * @return the chain for the replies of published ports, which are forwarded
+     */
+    private Chain keepPhysical() {
+        Chain chain = table.chain("keep_physical")
+                .add(table.originallyTo(local), "return")
+                .add("ct status snat return");
+        if (config.forwarding().isExit(true) || config.forwarding().isExit(false)) {
+            // A transparent proxy answers an exit node's clients under other addresses.
+            chain.add("ct status dnat return");
+        }
+        chain.add("meta mark 0 meta mark set " + HostResources.BYPASS_MARK);
+        if (!config.forwarding().remoteSubnets().isEmpty()) {
+            table.chain("reroute")
+                    .add("type route hook output priority " + BEFORE_NAT + "; policy accept;")
+                    .add(
+                            to(config.forwarding().remoteSubnets()),
+                            table.notIn("saddr", local),
+                            "oifname " + overlay + " ct state established goto " + chain.name());
+        }
+        return chain;
     }
 
     /** Handles packets that arrive through a tunnel. WireGuard has verified their source address. */

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The result of installing the packet filter.
  *
  * @param error why the filter is not active; empty if it is
- * @param blocksTunnel whether the tunnel must stay down, because the access policy cannot be enforced
+ * @param blocksTunnel whether the tunnel must stay down, because it would be open to the LAN or to denied traffic
  * @param exitSubnets the public subnets of this host, which it does not serve as an exit node; empty on other nodes
  * @param declinedRoutes the ranges in which this host declines subnet routes
  */
@@ -19,9 +19,7 @@ public record PacketFilterStatus(
 
     /** Returns the error with its consequence, or null if the filter is active. */
     public @Nullable String warning() {
-        String consequence = blocksTunnel
-                ? Heartbeat.TUNNEL_DOWN_PREFIX
-                : "the overlay is not isolated from this host's other networks: ";
+        String consequence = blocksTunnel ? Heartbeat.TUNNEL_DOWN_PREFIX : "connections may outlast their access: ";
         return error.isEmpty() ? null : consequence + error;
     }
 }

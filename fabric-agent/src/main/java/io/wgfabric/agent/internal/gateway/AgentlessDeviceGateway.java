@@ -158,7 +158,7 @@ public final class AgentlessDeviceGateway {
         Map<NodeId, Endpoint> targets = dialTargets;
         boolean removed = runLoggingErrors(() -> {
             Map<PublicKey, ObservedPeerState> toRemove =
-                    new HashMap<>(tunnel(currentKeys).read().main().peers());
+                    new HashMap<>(tunnel(currentKeys).readPeers().main().peers());
             for (Member device : netmap.devices()) {
                 // WireGuard does not initiate a handshake while it has a session, even if the device has moved to
                 // another gateway.

@@ -122,10 +122,7 @@ public final class ExitNodeSelector {
                 netmap, self, store.keyStore().keys(), excluded));
         Set<Integer> agentPorts =
                 Set.copyOf(new AgentApiClient(store).state().paths().agentPorts());
-        apply(
-                store,
-                interfaceName,
-                routing.create(netmap, self, desired, networks.physicalNetworks(), agentPorts, netmap.managerApis()));
+        apply(store, interfaceName, routing.create(netmap, self, desired, networks, agentPorts, netmap.managerApis()));
     }
 
     private static void apply(LocalNodeStore store, String interfaceName, RouteConfig config) throws IOException {

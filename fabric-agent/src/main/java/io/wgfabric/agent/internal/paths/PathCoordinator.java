@@ -8,6 +8,7 @@ import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.MtuCalculator;
+import io.wgfabric.agent.internal.underlay.RoutedNetworkLocator;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * their changes into reconcile passes, and stores the {@link PathReport}. Confined to the reconcile thread unless a
  * method states otherwise.
  */
-public final class PathCoordinator implements PeerConnectionManager.Listener {
+public final class PathCoordinator implements PeerConnectionManager.Listener, RoutedNetworkLocator.Tunnels {
     private static final Logger LOGGER = System.getLogger(PathCoordinator.class.getName());
 
     /** A report with more sessions changes all the time, and takes longer to store than the rest of a pass. */
@@ -395,8 +396,14 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     }
 
     /** Pings a node through its tunnel. Thread-safe. */
+    @Override
     public boolean ping(Address address) {
         return host.ping(address);
+    }
+
+    @Override
+    public Optional<Address> directAddress(NodeId node) {
+        return latest.connection(node).map(PathReport.Connection::endpoint).map(Endpoint::address);
     }
 
     /** Returns whether this node should use relays, but reaches none. Thread-safe. */

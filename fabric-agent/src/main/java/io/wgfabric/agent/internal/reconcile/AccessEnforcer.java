@@ -48,7 +48,7 @@ final class AccessEnforcer {
      * Removes peers and devices while the packet filter still has rules for them, and then updates the filter.
      *
      * @param removals the result of the {@link RevocationPlanner}
-     * @return false if the interfaces were deleted, because the access policy cannot be enforced
+     * @return false if the interfaces were deleted, because the packet filter is not active
      */
     boolean enforce(Netmap netmap, Member self, List<WireGuardChange> removals) throws IOException {
         if (!removals.isEmpty()) {
@@ -78,7 +78,8 @@ final class AccessEnforcer {
             return;
         }
         try {
-            var unused = enforce(netmap, self, RevocationPlanner.removeAllUnauthorized(netmap, self, tunnel.read()));
+            var unused =
+                    enforce(netmap, self, RevocationPlanner.removeAllUnauthorized(netmap, self, tunnel.readPeers()));
             enforced = netmap;
         } catch (IOException | RuntimeException e) {
             // An interrupt means that the agent is stopping, which must leave the tunnels up.

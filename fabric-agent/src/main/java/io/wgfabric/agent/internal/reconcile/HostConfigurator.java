@@ -134,7 +134,7 @@ public final class HostConfigurator implements HostNetwork {
         String error = filter.apply(config, host);
         var status = new PacketFilterStatus(
                 error,
-                hasPolicy && !error.isEmpty(),
+                !error.isEmpty() && (hasPolicy || !filter.isLoaded()),
                 DesiredTunnelStateFactory.isExitNode(self) ? host.publicSubnets() : List.of(),
                 routeSettings.declined());
         String warning = status.warning();

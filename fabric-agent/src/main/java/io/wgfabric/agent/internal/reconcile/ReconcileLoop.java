@@ -316,7 +316,7 @@ public final class ReconcileLoop {
         }
         Pass pass = enforce(observe(netmap, self, subset));
         if (pass == null) {
-            passFailure = "the access policy cannot be enforced";
+            passFailure = "the packet filter is not active";
             reporter.report(netmap, ReconcileStatus.withoutTunnels(netmap.stateVersion(), clock.instant()));
             return ReconcileScheduler.RESYNC_INTERVAL;
         }
@@ -506,6 +506,10 @@ public final class ReconcileLoop {
         if (!plan.changes().isEmpty()) {
             scheduler.markUrgent();
         }
+        if (identity.interfaceName() != null) {
+            networks.refresh(netmap);
+            routing.locator().update(netmap, self, networks.ownAddresses(), paths, this::requestFullPass);
+        }
         RouteConfig routeConfig = routeConfig(pass, desired);
         if (actual.main().publicKey() == null) {
             applyLeakGuardAndRoutes(routeConfig, RoutingCheck.NONE);
@@ -534,13 +538,7 @@ public final class ReconcileLoop {
     }
 
     private RouteConfig routeConfig(Pass pass, DesiredWireGuardState desired) {
-        return routing.create(
-                pass.netmap(),
-                pass.self(),
-                desired,
-                networks.physicalNetworks(),
-                paths.agentPorts(),
-                client.managers());
+        return routing.create(pass.netmap(), pass.self(), desired, networks, paths.agentPorts(), client.managers());
     }
 
     /** Configures routing so that overlay traffic uses only the tunnels. A failure is logged once, not thrown. */
@@ -619,8 +617,7 @@ public final class ReconcileLoop {
         passFailure = "the node was removed from the cluster";
         healthFile.ifPresent(HealthFile::delete);
         try {
-            paths.suspend();
-            tunnel.tearDown();
+            enforcer.deleteInterfaces();
             Set<Integer> listenPorts = gateway.tearDown();
             host.clear();
             applyLeakGuardAndRoutes(RouteConfig.empty(listenPorts), RoutingCheck.NONE);

@@ -1,6 +1,9 @@
 package io.wgfabric.agent.internal.routing;
 
+import static io.wgfabric.agent.internal.system.JsonOutput.text;
+
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.JsonOutput;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -14,23 +17,19 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Reads and changes network interfaces, addresses and routes with the iproute2 {@code ip} command. */
 public final class Iproute2Client {
-    private static final Pattern HEADER = Pattern.compile("\\d+: ([^:@ ]+)(?:@[^: ]+)?: <([A-Z0-9_,-]*)> mtu (\\d+)");
-    private static final Pattern OVERLAY_ADDRESS =
-            Pattern.compile("\\s*inet6? ([0-9a-f.:]+)/(?:32|128) .*scope global(?!.* deprecated).*");
-    private static final Pattern ROUTE_MTU = Pattern.compile(" mtu (\\d{1,5})");
-    private static final Pattern SOURCE = Pattern.compile(" src ([0-9a-f.:]+)");
 
     private static final int STRICT_RP_FILTER = 1;
     private static final int LOOSE_RP_FILTER = 2;
@@ -65,13 +64,10 @@ public final class Iproute2Client {
      * process.
      */
     public Map<String, LinkSnapshot> query(List<String> names) {
-        StringBuilder batch = new StringBuilder(128);
-        for (String name : names) {
-            batch.append("addr show dev ").append(name).append('\n');
-            batch.append("route show table all dev ").append(name).append('\n');
-        }
-        byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
-        ProcessRunner.Result result = runner.run(List.of("ip", "-force", "-batch", "-"), input);
+        List<String> commands = names.stream()
+                .flatMap(name -> Stream.of("addr show dev " + name, "route show table all dev " + name))
+                .toList();
+        ProcessRunner.Result result = runJsonBatch(runner, List.of(), commands);
         if (!result.isSuccess() && !result.stderr().lines().allMatch(Iproute2Client::isMissingDeviceError)) {
             checkSuccess(result, "cannot read the state of interface " + String.join(" and ", names));
         }
@@ -88,59 +84,60 @@ public final class Iproute2Client {
                 || line.startsWith("Command failed");
     }
 
-    /** Parses the output of {@link #query}. Each interface has a header, indented details and one line per route. */
-    public static Map<String, LinkSnapshot> parse(String text) {
+    /** Runs all commands with one {@code ip} process, even if some fail. Each query prints a {@link JsonOutput} document. */
+    public static ProcessRunner.Result runJsonBatch(ProcessRunner runner, List<String> options, List<String> commands) {
+        List<String> command = new ArrayList<>(List.of("ip", "-json", "-Numeric", "-force"));
+        command.addAll(options);
+        command.addAll(List.of("-batch", "-"));
+        return runner.run(command, (String.join("\n", commands) + "\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** Parses the output of {@link #query}. The document with an interface precedes that with its routes. */
+    public static Map<String, LinkSnapshot> parse(String output) {
         Map<String, LinkSnapshot> snapshots = new TreeMap<>();
-        LinkSnapshot current = null;
-        for (String line : text.lines().toList()) {
-            Matcher header = HEADER.matcher(line);
-            Matcher overlay = OVERLAY_ADDRESS.matcher(line);
-            if (header.lookingAt()) {
-                boolean up = List.of(header.group(2).split(",", -1)).contains("UP");
-                LinkState link = new LinkState(up, Integer.parseInt(header.group(3)), new TreeSet<>());
-                current = new LinkSnapshot(link, new TreeMap<>());
-                snapshots.put(header.group(1), current);
-            } else if (current == null) {
-                throw new NetworkConfigException(
-                        "cannot parse the output of 'ip addr show'; iproute2 4.0 or newer is required");
-            } else if (overlay.matches()) {
-                current.link().addresses().add(Address.parse(overlay.group(1)));
-            } else if (!line.startsWith(" ")) {
-                IpRoute route = parseRoute(line);
-                if (route != null) {
-                    current.routes().put(route.destination(), route);
-                }
+        List<JsonNode> documents = JsonOutput.documents(output).toList();
+        for (int index = 0; index < documents.size(); index++) {
+            Map<Prefix, IpRoute> routes = new TreeMap<>();
+            if (index + 1 < documents.size()) {
+                JsonOutput.read(documents.get(index + 1).valueStream(), Iproute2Client::parseRoute)
+                        .forEach(route -> routes.put(route.destination(), route));
             }
+            documents
+                    .get(index)
+                    .valueStream()
+                    .filter(link -> link.has("ifname"))
+                    .forEach(link -> snapshots.put(text(link, "ifname"), new LinkSnapshot(parseLink(link), routes)));
         }
         return snapshots;
     }
 
-    public boolean isKernelWireGuard(String name) {
-        ProcessRunner.Result result = runner.run("ip", "-d", "link", "show", "dev", name);
-        return result.isSuccess()
-                && result.text().lines().anyMatch(line -> line.strip().startsWith("wireguard"));
+    private static LinkState parseLink(JsonNode link) {
+        List<Address> addresses = JsonOutput.read(link.path("addr_info").valueStream(), entry -> {
+            Address address = Address.parse(text(entry, "local"));
+            boolean isGlobal = text(entry, "scope").equals("0");
+            return isGlobal && entry.path("prefixlen").asInt(0) == address.bits() && !entry.has("deprecated")
+                    ? address
+                    : null;
+        });
+        return new LinkState(JsonOutput.hasFlag(link, "UP"), link.path("mtu").asInt(0), new TreeSet<>(addresses));
     }
 
-    static @Nullable IpRoute parseRoute(String line) {
-        String target = line.strip().split(" ", 2)[0];
-        if (!line.contains(" table " + table(target.equals("default")) + ' ')) {
-            return null;
-        }
-        Prefix destination;
-        if (target.equals("default")) {
-            // IPv6 routes always show a router preference (RFC 4191); IPv4 routes never do.
-            destination = Prefix.parse(line.contains(" pref ") ? "::/0" : "0.0.0.0/0");
-        } else if (target.indexOf('/') >= 0) {
-            destination = Prefix.parse(target);
-        } else {
-            destination = Address.parse(target).toPrefix();
-        }
-        Matcher source = SOURCE.matcher(line);
-        Matcher mtu = ROUTE_MTU.matcher(line);
-        return new IpRoute(
-                destination,
-                source.find() ? Address.parse(source.group(1)) : null,
-                mtu.find() ? Integer.parseInt(mtu.group(1)) : 0);
+    /** Returns null for routes other than the agent's. Newer versions of {@code ip} also list routes without an interface. */
+    private static @Nullable IpRoute parseRoute(JsonNode entry) {
+        // IPv6 routes always show a router preference (RFC 4191); IPv4 routes never do.
+        HostRoute route = HostRoute.of(entry, !entry.has("pref"));
+        return route.isUnicast()
+                        && route.table()
+                                .equals(Integer.toString(
+                                        table(route.destination().length() == 0)))
+                ? new IpRoute(route.destination(), route.source(), route.mtu())
+                : null;
+    }
+
+    public boolean isKernelWireGuard(String name) {
+        return JsonOutput.entries(runner.run("ip", "-json", "-details", "link", "show", "dev", name)
+                        .text())
+                .anyMatch(link -> text(link.path("linkinfo"), "info_kind").equals("wireguard"));
     }
 
     /** Tries to create a kernel WireGuard interface. The caller must check the result. */

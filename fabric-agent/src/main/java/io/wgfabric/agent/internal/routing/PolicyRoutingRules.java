@@ -1,10 +1,13 @@
 package io.wgfabric.agent.internal.routing;
 
+import static io.wgfabric.agent.internal.routing.RoutingRule.LOOKUP_LOCAL;
+import static io.wgfabric.agent.internal.routing.RoutingState.IN_VRF;
 import static io.wgfabric.agent.internal.system.HostResources.EXIT_ROUTING_TABLE;
 import static io.wgfabric.agent.internal.system.HostResources.OVERLAY_ROUTING_TABLE;
 
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.HostResources.RulePriority;
+import io.wgfabric.agent.internal.system.JsonOutput;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
@@ -14,12 +17,12 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +33,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * Manages the policy routing rules (ip-rule(8)) that send overlay traffic into the WireGuard interfaces. Overlay routes
@@ -43,7 +48,8 @@ import java.util.stream.Stream;
  *       hosts with a VRF move it behind ours.
  *   <li>Packets from this node's overlay address use the table.
  *   <li>Packets to a manager's underlay address, a manager's responses, and the agent's UDP packets bypass it. So do
- *       packets to subnets that this host does not use, unless it relays them for other nodes.
+ *       connections on the physical network, and packets to subnets that this host does not use or is inside of, unless it
+ *       relays them for other nodes.
  *   <li>The host's own more specific routes take precedence. Packets from other nodes to this node's subnets use the
  *       main table, even if another VPN captures the host's traffic.
  *   <li>All other packets use the table. Each prefix has a fallback unreachable route there, so nothing leaves
@@ -78,9 +84,6 @@ public final class PolicyRoutingRules {
     private static final int PREF_EXIT_LOOKUP = RulePriority.EXIT_LOOKUP.number();
     private static final int PREF_EXIT_END = RulePriority.EXIT_END.number();
 
-    /** The priority of the kernel's rule for the main table. */
-    private static final int PREF_MAIN = 32766;
-
     /** The {@code ip route} options for an unreachable route. The high metric lets WireGuard routes win. */
     private static final String UNREACHABLE_SUFFIX = " metric 20000 proto kernel table ";
 
@@ -96,16 +99,10 @@ public final class PolicyRoutingRules {
      */
     private static final String LOOKUP_SPECIFIC_ROUTES = " lookup main suppress_prefixlength 1";
 
-    private static final String LOOKUP_LOCAL = "from all lookup local";
+    /** The packet filter marks the packets of connections that use the physical network. */
+    private static final String BYPASS_MARKED =
+            "from all fwmark " + HostResources.BYPASS_MARK + " goto " + PREF_OVERLAY_END;
 
-    /** Matches the packets in any VRF. The kernel adds a rule with this selector along with the first VRF. */
-    private static final String IN_VRF = "from all l3mdev";
-
-    private static final Pattern RULE = Pattern.compile("^(\\d+):\\s+(.*?)(?: \\[unresolved])?$");
-    private static final Pattern FIRST_RULE = Pattern.compile("^\\d+:\\s", Pattern.MULTILINE);
-    private static final Pattern UNREACHABLE_ROUTE = Pattern.compile("^unreachable (\\S+).*");
-    private static final Pattern ON_LINK_GATEWAY =
-            Pattern.compile("^(?:default|nexthop) .*via ([0-9.]+) .*\\bonlink\\b.*");
     private static final Pattern WIREGUARD_BYPASS_RULE =
             Pattern.compile("ipproto 17 sport (\\d+) goto " + PREF_OVERLAY_END);
     private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
@@ -123,119 +120,6 @@ public final class PolicyRoutingRules {
         interfaces = List.copyOf(resources.wireGuardInterfaces());
     }
 
-    /** A policy routing rule as listed by {@code ip rule show}. */
-    record Rule(int priority, String text) {
-        String command(String verb) {
-            return "rule " + verb + " pref " + priority + ' ' + text + (verb.equals("add") ? " protocol kernel" : "");
-        }
-
-        boolean isLocalLookup() {
-            return text.equals(LOOKUP_LOCAL) || text.startsWith(LOOKUP_LOCAL + " proto ");
-        }
-
-        private boolean isOverlayLookup() {
-            return priority == PREF_OVERLAY_LOOKUP || priority == PREF_EXIT_LOOKUP;
-        }
-    }
-
-    /**
-     * The policy routing rules and unreachable routes that are installed on the host.
-     *
-     * @param rules the rules at the agent's priorities
-     * @param unreachable the prefixes with an unreachable route in the agent's tables; a /0 is in the exit node table
-     * @param foreignRules all other rules, in order
-     * @param onLinkGateways the gateways of the main table's default routes that are in none of the host's subnets
-     */
-    record RoutingState(
-            Set<Rule> rules, Set<Prefix> unreachable, List<Rule> foreignRules, Set<Address> onLinkGateways) {
-        static RoutingState parse(String text, boolean v4) {
-            Set<Rule> rules = new LinkedHashSet<>();
-            List<Rule> foreignRules = new ArrayList<>();
-            Set<Prefix> unreachable = new TreeSet<>();
-            Set<Address> gateways = new TreeSet<>();
-            for (String line : text.lines().map(String::strip).toList()) {
-                Matcher rule = RULE.matcher(line);
-                Matcher route = UNREACHABLE_ROUTE.matcher(line);
-                Matcher gateway = ON_LINK_GATEWAY.matcher(line);
-                if (rule.matches()) {
-                    Rule parsed = new Rule(Integer.parseInt(rule.group(1)), normalize(rule.group(2)));
-                    if (RulePriority.includes(parsed.priority())) {
-                        rules.add(parsed);
-                    } else {
-                        foreignRules.add(parsed);
-                    }
-                } else if (route.matches()) {
-                    unreachable.add(parsePrefix(route.group(1), v4));
-                } else if (gateway.matches()) {
-                    gateways.add(Address.parse(gateway.group(1)));
-                }
-            }
-            return new RoutingState(rules, unreachable, foreignRules, gateways);
-        }
-
-        /** Returns the other programs' rules that the kernel evaluates before the agent's. */
-        List<Rule> precedingRules() {
-            return foreignRules.stream()
-                    .filter(rule -> rule.priority() < PREF_WIREGUARD_BYPASS)
-                    .toList();
-        }
-
-        private boolean deliversLocallyFirst() {
-            return precedingRules().stream().anyMatch(Rule::isLocalLookup);
-        }
-
-        private boolean hasVrfs() {
-            return foreignRules.stream().anyMatch(rule -> rule.text().startsWith(IN_VRF));
-        }
-
-        /**
-         * Returns {@code ip} commands that reorder other programs' routing rules. Those rules end up after the agent's
-         * rules.
-         */
-        private List<String> foreignRuleMoves() {
-            // The kernel would have put them before the second rule.
-            int newPriority = foreignRules.stream()
-                    .mapToInt(Rule::priority)
-                    .filter(priority -> priority > PREF_OVERLAY_END)
-                    .skip(deliversLocallyFirst() ? 0 : 1)
-                    .findFirst()
-                    .orElse(PREF_MAIN);
-            List<String> moves = new ArrayList<>();
-            int oldPriority = PREF_WIREGUARD_BYPASS;
-            for (int i = foreignRules.size() - 1; i >= 0; i--) {
-                Rule rule = foreignRules.get(i);
-                // Without a rule at priority 0, two consecutive ones get the same priority.
-                if (rule.priority() == oldPriority - 1 || rule.priority() == oldPriority) {
-                    oldPriority = rule.priority();
-                    newPriority--;
-                    moves.add("rule add pref " + newPriority + ' ' + rule.text());
-                    moves.add(rule.command("del"));
-                }
-            }
-            return moves;
-        }
-
-        /**
-         * Replaces protocol names in a rule with numbers and strips the {@code [detached]} flag. Without
-         * /etc/protocols, as in minimal images, {@code ip} neither prints nor accepts protocol names. Nor does it accept the
-         * form in which it prints {@code l3mdev}.
-         */
-        private static String normalize(String rule) {
-            return rule.replace(" [detached]", "")
-                    .replace("lookup [l3mdev-table]", "l3mdev")
-                    .replace("ipproto udp ", "ipproto 17 ")
-                    .replace("ipproto tcp ", "ipproto 6 ")
-                    .replace("ipproto ipproto-", "ipproto ");
-        }
-
-        private static Prefix parsePrefix(String text, boolean v4) {
-            if (text.equals("default")) {
-                return Prefix.parse(v4 ? "0.0.0.0/0" : "::/0");
-            }
-            return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
-        }
-    }
-
     /**
      * Installs the rules for both address families and removes obsolete ones. Rules of another cluster on this host are
      * left unchanged.
@@ -250,7 +134,7 @@ public final class PolicyRoutingRules {
             RouteLookups lookups = new RouteLookups(check, v4, resources, attached);
             Observation observed = applyAndObserve(List.of(), lookups, config.useExitNode(), v4);
             // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
-            Set<Rule> bypassRules = new HashSet<>();
+            Set<RoutingRule> bypassRules = new HashSet<>();
             addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
             bypassRules.forEach(rule -> ownChanges.add(changeKey(rule.command("add"))));
             List<String> changes = diff(config, v4, observed.state(), ownChanges, interfaces);
@@ -308,20 +192,27 @@ public final class PolicyRoutingRules {
         if (useExitNode && v4) {
             commands.add("route show default");
         }
-        byte[] input = (String.join("\n", commands) + "\n").getBytes(StandardCharsets.US_ASCII);
-        ProcessRunner.Result result = runner.run(List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"), input);
-        String text = result.text();
-        if (!text.contains("lookup")) {
+        ProcessRunner.Result result = Iproute2Client.runJsonBatch(runner, List.of(v4 ? "-4" : "-6"), commands);
+        IntPredicate hasFailed = index -> result.stderr().contains("Command failed -:" + (index + 1) + "\n");
+        // Each query that succeeds prints one document.
+        Iterator<JsonNode> documents = JsonOutput.documents(result.text()).iterator();
+        List<JsonNode> responses = IntStream.range(changes.size(), commands.size())
+                .mapToObj(index ->
+                        hasFailed.test(index) || !documents.hasNext() ? MissingNode.getInstance() : documents.next())
+                .toList();
+        int rules = lookups.commands().size();
+        if (responses.get(rules).isEmpty()) {
             Iproute2Client.checkSuccess(
                     result, "cannot " + (changes.isEmpty() ? "list" : "update") + " the policy routing rules");
         }
-        IntPredicate hasFailed = index -> result.stderr().contains("Command failed -:" + (index + 1) + "\n");
-        Matcher firstRule = FIRST_RULE.matcher(text);
-        int start = firstRule.find() ? firstRule.start() : 0;
-        RoutingState state = RoutingState.parse(text.substring(start), v4);
+        RoutingState state = RoutingState.of(
+                responses.get(rules),
+                responses.subList(rules + 1, rules + 3),
+                useExitNode && v4 ? responses.getLast() : MissingNode.getInstance(),
+                v4);
         return new Observation(
                 state,
-                lookups.evaluate(text.substring(0, start), index -> hasFailed.test(changes.size() + index), state),
+                lookups.evaluate(responses, index -> hasFailed.test(changes.size() + index), state),
                 result.stderr()
                         .lines()
                         .findFirst()
@@ -341,7 +232,7 @@ public final class PolicyRoutingRules {
     static List<String> diff(
             RouteConfig config, boolean v4, RoutingState state, Set<String> ownChanges, List<String> interfaces) {
         Set<Prefix> unreachable = unreachablePrefixes(config, v4);
-        Set<Rule> desired = desiredRules(config, v4, interfaces, state);
+        Set<RoutingRule> desired = desiredRules(config, v4, interfaces, state);
         boolean soleOwner = state.rules().stream()
                 .allMatch(rule -> mayBeOwnRule(rule, config.wireGuardPorts())
                         || ownChanges.contains(changeKey(rule.command("add"))));
@@ -354,7 +245,8 @@ public final class PolicyRoutingRules {
                 .forEach(rule -> changes.add(rule.command("add")));
         state.rules().stream()
                 .filter(rule -> !desired.contains(rule))
-                .sorted(Comparator.comparing(rule -> !rule.isOverlayLookup()))
+                .sorted(Comparator.comparing(
+                        rule -> rule.priority() != PREF_OVERLAY_LOOKUP && rule.priority() != PREF_EXIT_LOOKUP))
                 .map(rule -> rule.command("del"))
                 .filter(change -> soleOwner || (ownChanges.contains(changeKey(change)) && !isShared(change)))
                 .forEach(changes::add);
@@ -369,7 +261,7 @@ public final class PolicyRoutingRules {
         return changes;
     }
 
-    private static boolean mayBeOwnRule(Rule rule, Set<Integer> ports) {
+    private static boolean mayBeOwnRule(RoutingRule rule, Set<Integer> ports) {
         Matcher matcher = WIREGUARD_BYPASS_RULE.matcher(rule.text());
         return rule.priority() != PREF_WIREGUARD_BYPASS
                 || !matcher.find()
@@ -379,6 +271,7 @@ public final class PolicyRoutingRules {
     /** Returns whether the change affects a rule that all clusters on this host share. */
     private static boolean isShared(String change) {
         return change.endsWith(ENABLE_PORT_MATCHING)
+                || change.endsWith(BYPASS_MARKED)
                 || change.endsWith(IN_VRF + " goto " + PREF_OVERLAY_END)
                 || change.contains(" pref " + PREF_OVERLAY_LOOKUP + ' ')
                 || change.contains(" pref " + PREF_OVERLAY_END + ' ');
@@ -403,58 +296,62 @@ public final class PolicyRoutingRules {
      * lookups last. The manager bypass is not limited to TCP, because the agent uses a UDP socket to find its source
      * address toward a manager.
      */
-    private static Set<Rule> desiredRules(RouteConfig config, boolean v4, List<String> interfaces, RoutingState state) {
+    private static Set<RoutingRule> desiredRules(
+            RouteConfig config, boolean v4, List<String> interfaces, RoutingState state) {
         List<Prefix> overlayPrefixes = Stream.concat(config.pools(v4).stream(), config.remoteSubnets(v4).stream())
                 .toList();
-        Set<Rule> rules = new LinkedHashSet<>();
+        Set<RoutingRule> rules = new LinkedHashSet<>();
         if (!overlayPrefixes.isEmpty()) {
-            rules.add(new Rule(PREF_OVERLAY_END, "from all nop"));
+            rules.add(new RoutingRule(PREF_OVERLAY_END, "from all nop"));
             if (!config.remoteSubnets(v4).isEmpty()) {
-                rules.add(new Rule(PREF_WIREGUARD_BYPASS, ENABLE_PORT_MATCHING));
+                rules.add(new RoutingRule(PREF_WIREGUARD_BYPASS, ENABLE_PORT_MATCHING));
+                rules.add(new RoutingRule(PREF_HOST_BYPASS, BYPASS_MARKED));
             }
             addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
             Stream.concat(AddressRanges.NON_ROUTABLE.stream(), AddressRanges.METADATA.stream())
                     .filter(range -> config.remoteSubnets(v4).stream().anyMatch(range::overlaps))
                     .forEach(range -> rules.add(bypass(range, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END)));
             if (state.hasVrfs()) {
-                rules.add(new Rule(PREF_WIREGUARD_BYPASS, IN_VRF + " goto " + PREF_OVERLAY_END));
+                rules.add(new RoutingRule(PREF_WIREGUARD_BYPASS, IN_VRF + " goto " + PREF_OVERLAY_END));
             }
             if (!state.deliversLocallyFirst()) {
                 // Only for the destinations that the following rules capture. The host's order applies to all others.
                 List<Prefix> captured = new ArrayList<>(overlayPrefixes);
                 captured.addAll(config.localSubnets(v4));
                 for (Prefix network : Prefix.outermost(captured)) {
-                    rules.add(new Rule(PREF_LOCAL_ADDRESSES, "from all to " + show(network) + " lookup local"));
+                    rules.add(new RoutingRule(PREF_LOCAL_ADDRESSES, "from all to " + show(network) + " lookup local"));
                 }
             }
             for (Address address : config.addresses()) {
                 if (address.isV4() == v4) {
-                    rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_ROUTING_TABLE));
+                    rules.add(new RoutingRule(
+                            PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_ROUTING_TABLE));
                 }
             }
             String bypass = " goto " + PREF_OVERLAY_END;
             for (Endpoint manager : config.managers()) {
                 if (overlayPrefixes.stream().anyMatch(network -> network.contains(manager.address()))) {
-                    rules.add(new Rule(PREF_HOST_BYPASS, "from all to " + manager.address() + " iif lo" + bypass));
+                    rules.add(
+                            new RoutingRule(PREF_HOST_BYPASS, "from all to " + manager.address() + " iif lo" + bypass));
                 }
             }
             addUdpBypass(config.agentPorts(), PREF_HOST_BYPASS, PREF_OVERLAY_END, rules);
             for (int port : config.apiPorts()) {
-                rules.add(new Rule(PREF_HOST_BYPASS, "from all iif lo ipproto 6 sport " + port + bypass));
+                rules.add(new RoutingRule(PREF_HOST_BYPASS, "from all iif lo ipproto 6 sport " + port + bypass));
             }
             addLocalRouteRules(config, v4, rules);
             addSubnetBypass(config.bypassedSubnets(v4), interfaces, rules);
             for (Prefix network : config.localSubnets(v4)) {
                 for (String name : interfaces) {
                     String match = "from all to " + show(network) + " iif " + name;
-                    rules.add(new Rule(PREF_LOCAL_ROUTES, match + LOOKUP_SPECIFIC_ROUTES));
+                    rules.add(new RoutingRule(PREF_LOCAL_ROUTES, match + LOOKUP_SPECIFIC_ROUTES));
                 }
             }
-            rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_ROUTING_TABLE));
+            rules.add(new RoutingRule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_ROUTING_TABLE));
         }
         if (config.useExitNode()) {
-            rules.add(new Rule(PREF_EXIT_END, "from all nop"));
-            rules.add(new Rule(PREF_EXIT_BYPASS, ENABLE_PORT_MATCHING));
+            rules.add(new RoutingRule(PREF_EXIT_END, "from all nop"));
+            rules.add(new RoutingRule(PREF_EXIT_BYPASS, ENABLE_PORT_MATCHING));
             addUdpBypass(config.wireGuardPorts(), PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
             addUdpBypass(config.agentPorts(), PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
             AddressRanges.METADATA.stream()
@@ -463,7 +360,7 @@ public final class PolicyRoutingRules {
             for (Endpoint manager : config.managers()) {
                 if (manager.address().isV4() == v4) {
                     String match = "from all to " + manager.address() + " iif lo dport " + manager.port();
-                    rules.add(new Rule(PREF_EXIT_BYPASS, match + " goto " + PREF_EXIT_END));
+                    rules.add(new RoutingRule(PREF_EXIT_BYPASS, match + " goto " + PREF_EXIT_END));
                 }
             }
             // A strict reverse path filter would drop the gateway's ARP requests if the route to it led into the
@@ -472,37 +369,38 @@ public final class PolicyRoutingRules {
                     .forEach(gateway -> rules.add(bypass(gateway.toPrefix(), PREF_EXIT_BYPASS, PREF_EXIT_END)));
             if (!config.exitDns().directNames().isEmpty()) {
                 // The leak guard redirects the queries for all other names.
-                rules.add(new Rule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));
+                rules.add(
+                        new RoutingRule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));
             }
             if (state.hasVrfs()) {
-                rules.add(new Rule(PREF_EXIT_BYPASS, IN_VRF + " goto " + PREF_EXIT_END));
+                rules.add(new RoutingRule(PREF_EXIT_BYPASS, IN_VRF + " goto " + PREF_EXIT_END));
             }
             // Unconditional, or moving the kernel's rule while the agent is stopped would lock the administrator out.
-            rules.add(new Rule(PREF_EXIT_BYPASS, LOOKUP_LOCAL));
-            rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all" + LOOKUP_SPECIFIC_ROUTES));
-            rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_ROUTING_TABLE));
+            rules.add(new RoutingRule(PREF_EXIT_BYPASS, LOOKUP_LOCAL));
+            rules.add(new RoutingRule(PREF_EXIT_LOCAL_ROUTES, "from all" + LOOKUP_SPECIFIC_ROUTES));
+            rules.add(new RoutingRule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_ROUTING_TABLE));
         }
         return rules;
     }
 
-    private static Rule bypass(Prefix destination, int priority, int target) {
-        return new Rule(priority, "from all to " + show(destination) + " goto " + target);
+    private static RoutingRule bypass(Prefix destination, int priority, int target) {
+        return new RoutingRule(priority, "from all to " + show(destination) + " goto " + target);
     }
 
     /** Adds the rules that leave subnets to the host's own routes. Packets from a tunnel skip them. */
-    private static void addSubnetBypass(List<Prefix> subnets, List<String> interfaces, Set<Rule> rules) {
+    private static void addSubnetBypass(List<Prefix> subnets, List<String> interfaces, Set<RoutingRule> rules) {
         if (subnets.isEmpty()) {
             return;
         }
         for (String name : interfaces) {
-            rules.add(new Rule(PREF_OVERLAY_SOURCE, "from all iif " + name + " goto " + PREF_LOCAL_ROUTES));
+            rules.add(new RoutingRule(PREF_OVERLAY_SOURCE, "from all iif " + name + " goto " + PREF_LOCAL_ROUTES));
         }
         subnets.forEach(subnet -> rules.add(bypass(subnet, PREF_HOST_BYPASS, PREF_OVERLAY_END)));
     }
 
-    private static void addUdpBypass(Set<Integer> sourcePorts, int priority, int target, Set<Rule> rules) {
+    private static void addUdpBypass(Set<Integer> sourcePorts, int priority, int target, Set<RoutingRule> rules) {
         for (int port : sourcePorts) {
-            rules.add(new Rule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target));
+            rules.add(new RoutingRule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target));
         }
     }
 
@@ -511,13 +409,13 @@ public final class PolicyRoutingRules {
      * attached subnets qualify, because other routes may have been pushed by another VPN. For a subnet route, any main
      * table route that is at least as specific qualifies.
      */
-    private static void addLocalRouteRules(RouteConfig config, boolean v4, Set<Rule> rules) {
+    private static void addLocalRouteRules(RouteConfig config, boolean v4, Set<RoutingRule> rules) {
         for (Prefix subnet : config.attachedSubnetsInPools(v4)) {
-            rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(subnet) + " lookup main"));
+            rules.add(new RoutingRule(PREF_LOCAL_ROUTES, "from all to " + show(subnet) + " lookup main"));
         }
         for (Prefix network : config.remoteSubnets(v4)) {
             String lookup = " lookup main suppress_prefixlength " + (network.length() - 1);
-            rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(network) + lookup));
+            rules.add(new RoutingRule(PREF_LOCAL_ROUTES, "from all to " + show(network) + lookup));
         }
     }
 

@@ -1,7 +1,5 @@
 package io.wgfabric.agent.internal.routing;
 
-import io.wgfabric.agent.internal.routing.PolicyRoutingRules.RoutingState;
-import io.wgfabric.agent.internal.routing.PolicyRoutingRules.Rule;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.underlay.LocalSubnets.AttachedAddress;
 import io.wgfabric.agent.internal.wireguard.RoutingCheck;
@@ -15,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +21,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The {@code ip route get} commands that perform a {@link RoutingCheck} in one address family, and the interpretation of
@@ -58,18 +56,26 @@ final class RouteLookups {
     /** The packets to and from one host of a subnet. {@code isAttached} is false if a gateway leads to it. */
     private record SubnetPath(Prefix subnet, boolean isAttached, Packet request, Packet reply) {}
 
-    /** The kernel's response to a lookup, which is empty if it would drop the packet. */
-    private record Route(String text) {
+    /** The kernel's response to a lookup. {@code entry} is null if it would drop the packet. */
+    private record Route(@Nullable HostRoute entry) {
         boolean isDropped() {
-            return text.isEmpty();
+            return entry == null;
         }
 
         boolean isLocal() {
-            return text.startsWith("local ");
+            return entry != null && entry.isLocal();
+        }
+
+        boolean hasGateway() {
+            return entry != null && entry.hasGateway();
         }
 
         String link() {
-            return valueOf(text, "dev", "");
+            return entry == null ? "" : entry.link();
+        }
+
+        String table() {
+            return entry == null || entry.table().isEmpty() ? "main" : RoutingRule.tableName(entry.table());
         }
 
         String describe() {
@@ -157,20 +163,19 @@ final class RouteLookups {
     /**
      * Returns the faults: at most one for this host, and one for each subnet.
      *
-     * @param output the standard output of the {@link #commands}
+     * @param responses the output of each of the {@link #commands}
      * @param hasFailed tells whether the command with this index has failed
      */
-    List<Fault> evaluate(String output, IntPredicate hasFailed, RoutingState state) {
-        Iterator<String> responses =
-                output.lines().filter(line -> line.matches("\\S.*")).iterator();
+    List<Fault> evaluate(List<JsonNode> responses, IntPredicate hasFailed, RoutingState state) {
         Map<Packet, Route> routes = new HashMap<>();
-        int index = 0;
-        for (Packet packet : packets()) {
-            boolean isDropped = hasFailed.test(index++);
-            if (!isDropped && !responses.hasNext()) {
+        List<Packet> packets = packets();
+        for (int index = 0; index < packets.size(); index++) {
+            List<HostRoute> found = HostRoute.list(responses.get(index).valueStream(), v4);
+            if (found.isEmpty() && !hasFailed.test(index)) {
+                // An unreadable response proves no fault.
                 return List.of();
             }
-            routes.put(packet, new Route(isDropped ? "" : responses.next()));
+            routes.put(packets.get(index), new Route(found.isEmpty() ? null : found.getFirst()));
         }
         Diagnosis diagnosis = new Diagnosis(routes, state.precedingRules());
         return Stream.concat(
@@ -182,15 +187,15 @@ final class RouteLookups {
     /** Interprets the responses of one run. */
     private final class Diagnosis {
         private final Map<Packet, Route> routes;
-        private final List<Rule> precedingRules;
+        private final List<RoutingRule> precedingRules;
 
-        Diagnosis(Map<Packet, Route> routes, List<Rule> precedingRules) {
+        Diagnosis(Map<Packet, Route> routes, List<RoutingRule> precedingRules) {
             this.routes = routes;
             this.precedingRules = precedingRules;
         }
 
         private Route route(Packet packet) {
-            return routes.getOrDefault(packet, new Route(""));
+            return routes.getOrDefault(packet, new Route(null));
         }
 
         Optional<Fault> checkHost() {
@@ -222,7 +227,7 @@ final class RouteLookups {
             List<Packet> misrouted = new ArrayList<>();
             if (request.isDropped()
                     || isOverlay(request.link())
-                    || (path.isAttached() && !usesExpectedLink && request.text().contains(" via "))) {
+                    || (path.isAttached() && !usesExpectedLink && request.hasGateway())) {
                 misrouted.add(path.request());
             }
             // Otherwise the link on which replies arrive is unknown.
@@ -247,7 +252,7 @@ final class RouteLookups {
             String ip = v4 ? "ip " : "ip -6 ";
             String effect = subject + "packets from " + packet.from() + " to " + packet.to() + ' '
                     + route(packet).describe();
-            Rule cause = findCause(packet);
+            RoutingRule cause = findCause(packet);
             if (cause == null) {
                 return new Fault(isFatal, effect, "check '" + ip + "rule' and '" + ip + packet.command() + "'");
             }
@@ -259,14 +264,14 @@ final class RouteLookups {
         }
 
         /** Returns the first rule that precedes the agent's, matches the packet and can have selected its route. */
-        private @Nullable Rule findCause(Packet packet) {
+        private @Nullable RoutingRule findCause(Packet packet) {
             Route route = route(packet);
-            String table = valueOf(route.text(), "table", "main");
+
             return precedingRules.stream()
                     .filter(rule -> matches(rule.text(), packet))
                     .filter(rule -> route.isDropped()
                             ? !rule.isLocalLookup()
-                            : valueOf(rule.text(), "lookup", "").equals(table))
+                            : valueOf(rule.text(), "lookup", "").equals(route.table()))
                     .min(Comparator.comparing(rule -> rule.text().contains("lookup ")))
                     .orElse(null);
         }
@@ -287,15 +292,12 @@ final class RouteLookups {
         }
         // The kernel keeps the host bits of a selector.
         String[] parts = selector.split("/", 2);
-        if (parts[0].equals("0")) {
-            parts[0] = address.isV4() ? "0.0.0.0" : "::";
-        }
         Address network = Address.parse(parts[0]);
         return Prefix.of(network, parts.length == 1 ? network.bits() : Integer.parseInt(parts[1]))
                 .contains(address);
     }
 
-    /** Returns the word that follows a keyword in a line of {@code ip}'s output. */
+    /** Returns the word that follows a keyword in the text of a rule. */
     private static String valueOf(String line, String keyword, String fallback) {
         List<String> words = List.of(line.split(" ", -1));
         int index = words.indexOf(keyword);

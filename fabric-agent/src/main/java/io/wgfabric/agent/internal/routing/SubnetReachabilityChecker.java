@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.routing;
 
+import io.wgfabric.agent.internal.system.JsonOutput;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Checks whether a subnet router can still reach the subnets that it advertises. */
@@ -21,10 +21,10 @@ public final class SubnetReachabilityChecker {
     }
 
     private static boolean isReachable(Prefix subnet) {
-        String queries = "route show root " + subnet + "\nroute show match " + subnet + "\n";
-        List<String> command = List.of("ip", subnet.isV4() ? "-4" : "-6", "-batch", "-");
-        String routes =
-                RUNNER.run(command, queries.getBytes(StandardCharsets.US_ASCII)).text();
-        return routes.lines().anyMatch(route -> route.matches("[0-9a-f]*[.:].*") && !route.contains(" linkdown"));
+        List<String> queries = List.of("route show root " + subnet, "route show match " + subnet);
+        String output = Iproute2Client.runJsonBatch(RUNNER, List.of(subnet.isV4() ? "-4" : "-6"), queries)
+                .text();
+        return HostRoute.list(JsonOutput.entries(output), subnet.isV4()).stream()
+                .anyMatch(route -> route.isUnicast() && route.destination().length() > 0 && !route.isLinkDown());
     }
 }

@@ -28,6 +28,9 @@ public record HostResources(String mainInterface) {
     /** The routing table for default routes through an exit node. */
     public static final int EXIT_ROUTING_TABLE = 5182;
 
+    /** The packet mark that keeps a packet out of the overlay although its destination is behind another node. */
+    public static final String BYPASS_MARK = "0x77676662";
+
     private static final int MAX_INTERFACE_NAME = 15;
     private static final Pattern TRAILING_NUMBER = Pattern.compile("[0-9]+$");
 
@@ -38,6 +41,7 @@ public record HostResources(String mainInterface) {
         FORWARDING("inet", "forward_"),
         PORT_SHARING("inet", "ports_"),
         DNS_REDIRECT("inet", "dns_"),
+        HOST_DNS("inet", "hostdns_"),
         FIRST_PACKET_QUEUE("netdev", "queue_");
 
         private final String family;

@@ -83,12 +83,20 @@ public final class SystemEventMonitor {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(shell.getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                listener.accept(line);
+                dispatch(line);
             }
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "Cannot read system events from command ''{0}'': {1}", command, e.getMessage());
         }
         shell.destroy();
+    }
+
+    private void dispatch(String line) {
+        try {
+            listener.accept(line);
+        } catch (IllegalArgumentException e) {
+            LOGGER.log(Level.DEBUG, "Skipping an unreadable event of ''{0}'': {1}", command, e.getMessage());
+        }
     }
 
     public void stop() {

@@ -6,6 +6,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.HostAddress;
+import io.wgfabric.protocol.internal.system.InterfaceClassifier;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -14,7 +15,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the non-overlay subnets of this host. One thread may refresh it at a time; any thread may read it. */
+/** Tracks the non-overlay subnets of this host. Thread-safe. */
 public final class LocalNetworkMonitor {
     private static final Logger LOGGER = System.getLogger(LocalNetworkMonitor.class.getName());
     private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
@@ -23,6 +24,8 @@ public final class LocalNetworkMonitor {
     private final @Nullable String interfaceName;
     private volatile Set<Prefix> attached = Set.of();
     private volatile Set<Prefix> physicalNetworks = Set.of();
+    private volatile List<Address> ownAddresses = List.of();
+
     private boolean wasIpv6Disabled;
     private List<LocalSubnets.PoolOverlap> overlaps = List.of();
 
@@ -32,7 +35,7 @@ public final class LocalNetworkMonitor {
     }
 
     /** Rereads this host's subnets and logs each new overlap with the overlay address pools. */
-    public void refresh(Netmap netmap) {
+    public synchronized void refresh(Netmap netmap) {
         if (interfaceName == null) {
             return;
         }
@@ -40,6 +43,11 @@ public final class LocalNetworkMonitor {
         List<LocalSubnets.AttachedAddress> addresses = LocalSubnets.attached();
         attached = LocalSubnets.networks(addresses, overlayInterfaces);
         physicalNetworks = LocalSubnets.physicalNetworks(addresses, overlayInterfaces);
+        ownAddresses = addresses.stream()
+                .filter(own -> !own.tunnel() && !overlayInterfaces.contains(own.interfaceName()))
+                .filter(own -> !InterfaceClassifier.isContainerNetwork(own.interfaceName()))
+                .map(LocalSubnets.AttachedAddress::address)
+                .toList();
         List<LocalSubnets.PoolOverlap> current = LocalSubnets.conflicts(netmap, addresses, overlayInterfaces);
         for (String message : LocalSubnets.describeChanges(overlaps, current)) {
             LOGGER.log(Level.WARNING, message);
@@ -91,5 +99,10 @@ public final class LocalNetworkMonitor {
     /** Returns the subnets attached to non-tunnel interfaces. */
     public Set<Prefix> physicalNetworks() {
         return physicalNetworks;
+    }
+
+    /** Returns the host's addresses at the last {@link #refresh}, except those on tunnels and container networks. */
+    public List<Address> ownAddresses() {
+        return ownAddresses;
     }
 }

@@ -32,6 +32,14 @@ public interface WireGuardBackend {
         return read().filterPeers(peers);
     }
 
+    /**
+     * Returns the peers of this node's interfaces. It asks only WireGuard, so that nothing else on the host can hold up
+     * a removal. The result may lack the interfaces' addresses and routes.
+     */
+    default ObservedWireGuardState readPeers() {
+        return read();
+    }
+
     /** Returns the counters of each peer of the main interface, which may be much cheaper than {@link #read()}. */
     default Map<PublicKey, PeerTraffic> traffic() {
         Map<PublicKey, PeerTraffic> traffic = new HashMap<>();

@@ -4,9 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
-import io.wgfabric.agent.internal.routing.Iproute2Client;
-import io.wgfabric.agent.internal.routing.Iproute2Client.LinkSnapshot;
-import io.wgfabric.agent.internal.routing.Iproute2Client.LinkState;
 import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -19,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -129,37 +125,5 @@ class BackendSubprocessCountTest {
         assertEquals(before.main().routes(), after.main().routes());
         assertEquals(Set.of(v4Prefix, v6Prefix), after.spare().routes().keySet());
         assertEquals(new IpRoute(v6Prefix, node.v6, 0), after.spare().routes().get(v6Prefix));
-    }
-
-    /**
-     * Tests the parsing of batched {@code ip} output. When it lists IPv4 and IPv6 together, it does not label the
-     * family of a default route.
-     */
-    @Test
-    void parsesBatchOutputPerInterfaceAndFamily() {
-        String text = """
-                7: wgf0: <POINTOPOINT,NOARP,UP,LOWER_UP> mtu 1420 qdisc noqueue state UNKNOWN group default
-                    link/none\s
-                    inet 100.64.0.1/32 scope global wgf0
-                       valid_lft forever preferred_lft forever
-                default table 5182 scope link src 100.64.0.1 metric 1000\s
-                100.64.0.0/16 table 5181 scope link src 100.64.0.1 metric 1000\s
-                100 via inet 192.0.2.1\s
-                default table 5182 src fd77:1::1 metric 1000 pref medium
-                ff00::/8 table local proto kernel metric 256 pref medium
-                9: wgf1@if8: <POINTOPOINT,NOARP> mtu 1400 qdisc noop state DOWN group default
-                """;
-        var snapshots = Iproute2Client.parse(text);
-        assertEquals(Set.of("wgf0", "wgf1"), snapshots.keySet());
-        Address v4 = Address.parse("100.64.0.1");
-        Map<Prefix, IpRoute> routes = Map.of(
-                Prefix.parse("0.0.0.0/0"),
-                new IpRoute(Prefix.parse("0.0.0.0/0"), v4, 0),
-                Prefix.parse("100.64.0.0/16"),
-                new IpRoute(Prefix.parse("100.64.0.0/16"), v4, 0),
-                Prefix.parse("::/0"),
-                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1"), 0));
-        assertEquals(new LinkSnapshot(new LinkState(true, 1420, Set.of(v4)), routes), snapshots.get("wgf0"));
-        assertEquals(new LinkSnapshot(new LinkState(false, 1400, Set.of()), Map.of()), snapshots.get("wgf1"));
     }
 }

@@ -22,12 +22,15 @@ class FirewallConflictDetectorTest {
     void tablesOfThisNodeAndOfRunningAgentsAreNoLeftovers() {
         String listing = Stream.concat(new HostResources("wgf0").tables().stream(), Stream.of("wgfabric_other0"))
                 .flatMap(table -> Stream.of(table, table + HostResources.TABLE_COPY_SUFFIX))
-                .map(table -> "table inet " + table + "\n")
-                .collect(Collectors.joining("", "table ip filter\n", "table netdev wgfabric_queue_old0\n"));
-
+                .map(table -> "{'table': {'family': 'inet', 'name': '" + table + "'}}, ")
+                .collect(Collectors.joining(
+                        "",
+                        "{'nftables': [{'table': {'family': 'ip', 'name': 'filter'}}, ",
+                        "{'table': {'family': 'netdev', 'name': 'wgfabric_queue_old0'}}]}"))
+                .replace('\'', '"');
         assertEquals(
                 List.of("table netdev wgfabric_queue_old0"),
-                FirewallConflictDetector.tablesOfOtherNodes(listing, Set.of("wgf0")));
+                FirewallConflictDetector.tablesOfOtherNodes(new NftablesListing(listing), Set.of("wgf0")));
     }
 
     private static List<String> fixCommands(String program, String listing) {

@@ -26,7 +26,7 @@ class FlowtableGuardTest {
         Path script = Files.writeString(directory.resolve("programs"), """
                 cd "${0%%/*}" && touch deletions
                 case "$*" in
-                  'nft list flowtables') printf '\\tflowtable fast {\\n' ;;
+                  'nft '*' list flowtables') echo '{"nftables": [{"flowtable": {"name": "fast"}}]}' ;;
                   'conntrack -L -f ipv4 '*) [ -e deleted ] || echo 'tcp 6 src=100.64.0.2 dst=10.1.0.5 sport=4000' \\
                     'dport=80 src=10.1.0.5 dst=100.64.0.2 sport=80 dport=4000 [OFFLOAD] mark=268435456 use=2' ;;
                   'conntrack -D '*)

@@ -141,7 +141,7 @@ class NftablesFlowRecorderTest {
     }
 
     private List<String> buffers() {
-        return Stream.of(firewall.list("counters").split(" ", -1))
+        return firewall.list("counters").counters().keySet().stream()
                 .filter(word -> word.startsWith("lost_"))
                 .sorted()
                 .toList();

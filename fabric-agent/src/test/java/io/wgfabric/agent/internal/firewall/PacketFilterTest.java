@@ -328,7 +328,7 @@ class PacketFilterTest {
         await().until(() -> {
             awaitExternalChange(node, firewall);
             assertEquals("", firewall.apply(TABLE, newRules));
-            return firewall.list("table inet " + TABLE + "_held").contains("other");
+            return firewall.list("table inet " + TABLE + "_held").output().contains("other");
         });
         firewall.release();
     }

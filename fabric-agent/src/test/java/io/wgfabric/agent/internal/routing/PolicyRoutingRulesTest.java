@@ -4,26 +4,25 @@ import static io.wgfabric.agent.internal.TestFixtures.addresses;
 import static io.wgfabric.agent.internal.TestFixtures.prefixes;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed;
 import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
-import io.wgfabric.agent.internal.routing.PolicyRoutingRules.RoutingState;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
-import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.RoutingCheck;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,17 +37,17 @@ class PolicyRoutingRulesTest {
 
     private static final String INSTALLED_RULES = """
             0:\tfrom all lookup local
-            181:\tfrom all iif lo ipproto udp sport 51820 goto 189
-            181:\tfrom all ipproto udp nop
+            181:\tfrom all iif lo ipproto 17 sport 51820 goto 189
+            181:\tfrom all ipproto 17 nop
             183:\tfrom 10.9.0.1 lookup 5181
             184:\tfrom all to 10.77.0.11 iif lo goto 189
+            184:\tfrom all fwmark 0x77676662 goto 189
             185:\tfrom all to 10.77.0.0/16 lookup main suppress_prefixlength 15
             186:\tfrom all lookup 5181
             189:\tfrom all nop
             32766:\tfrom all lookup main
-            10.9.0.0/16 dev wgf0 scope link src 10.9.0.1 metric 1000
-            unreachable 10.9.0.0/16 proto kernel metric 20000
-            unreachable 10.77.0.0/16 proto kernel metric 20000
+            unreachable 10.9.0.0/16
+            unreachable 10.77.0.0/16
             """;
 
     private static final List<Prefix> POOL = List.of(Prefix.parse("10.9.0.0/16"));
@@ -59,9 +58,24 @@ class PolicyRoutingRulesTest {
                 addresses("10.9.0.1"), POOL, prefixes(subnets), Set.of(), Set.of(51820), Set.of(), MANAGER, exit);
     }
 
+    /** @param listing a line {@code PRIORITY:\\tRULE} or {@code unreachable PREFIX} for each installed rule and route */
     private static List<String> changes(RouteConfig config, String listing, String... ownChanges) {
-        return PolicyRoutingRules.diff(
-                config, true, RoutingState.parse(listing, true), Set.of(ownChanges), List.of("wgf0"));
+        Map<Boolean, List<RoutingRule>> rules = listing.lines()
+                .map(line -> line.split(":\t", 2))
+                .filter(parts -> parts.length == 2)
+                .map(parts -> new RoutingRule(Integer.parseInt(parts[0]), parts[1]))
+                .collect(Collectors.partitioningBy(rule -> HostResources.RulePriority.includes(rule.priority())));
+        Set<Prefix> unreachable = listing.lines()
+                .filter(line -> line.startsWith("unreachable "))
+                .map(line -> Prefix.parse(line.substring("unreachable ".length())))
+                .collect(Collectors.toCollection(TreeSet::new));
+        var state = new RoutingState(
+                new LinkedHashSet<>(rules.getOrDefault(true, List.of())),
+                unreachable,
+                rules.getOrDefault(false, List.of()),
+                Set.of(),
+                Set.of());
+        return PolicyRoutingRules.diff(config, true, state, Set.of(ownChanges), List.of("wgf0"));
     }
 
     @Test
@@ -106,7 +120,7 @@ class PolicyRoutingRulesTest {
     void deliversOwnAddressesAndSkipsVrfsWhenTheLocalRuleIsMoved() {
         String moved = INSTALLED_RULES
                 .replace("0:\tfrom all lookup local\n", "")
-                .replace("32766:", "1000:\tfrom all lookup [l3mdev-table]\n32765:\tfrom all lookup local\n32766:");
+                .replace("32766:", "1000:\tfrom all l3mdev\n32765:\tfrom all lookup local\n32766:");
         RouteConfig config = routeConfig(false, "10.77.0.0/16");
         assertEquals(
                 List.of(
@@ -116,7 +130,7 @@ class PolicyRoutingRulesTest {
                 changes(config, moved));
 
         String adapted = moved + """
-                181:\tfrom all lookup [l3mdev-table] goto 189
+                181:\tfrom all l3mdev goto 189
                 182:\tfrom all to 10.9.0.0/16 lookup local
                 182:\tfrom all to 10.77.0.0/16 lookup local
                 """;
@@ -131,10 +145,8 @@ class PolicyRoutingRulesTest {
     }
 
     @Test
-    void keepsInstalledRulesWithNamedOrNumericProtocols() {
+    void keepsInstalledRules() {
         assertEquals(List.of(), changes(routeConfig(false, "10.77.0.0/16"), INSTALLED_RULES));
-        String numericProtocols = INSTALLED_RULES.replace("ipproto udp", "ipproto ipproto-17");
-        assertEquals(List.of(), changes(routeConfig(false, "10.77.0.0/16"), numericProtocols));
     }
 
     @Test
@@ -143,12 +155,13 @@ class PolicyRoutingRulesTest {
                 List.of(
                         "rule del pref 181 from all ipproto 17 nop",
                         "rule del pref 184 from all to 10.77.0.11 iif lo goto 189",
+                        "rule del pref 184 from all fwmark 0x77676662 goto 189",
                         "rule del pref 185 from all to 10.77.0.0/16 lookup main suppress_prefixlength 15",
                         "route del unreachable 10.77.0.0/16 metric 20000 proto kernel table 5181"),
                 changes(routeConfig(false), INSTALLED_RULES));
         List<String> all = changes(RouteConfig.empty(Set.of(51820)), INSTALLED_RULES);
         assertEquals("rule del pref 186 from all lookup 5181", all.get(0));
-        assertEquals(9, all.size(), all::toString);
+        assertEquals(10, all.size(), all::toString);
         assertEquals(List.of(), changes(RouteConfig.empty(Set.of(51820)), DEFAULT_RULES));
     }
 
@@ -166,26 +179,6 @@ class PolicyRoutingRulesTest {
         List<String> teardown =
                 changes(RouteConfig.empty(Set.of(51830)), INSTALLED_RULES, ownRule, "pref 189 from all nop");
         assertEquals(List.of("rule del " + ownRule), teardown);
-    }
-
-    @Test
-    void parsesOnlyRoutesInOwnTables() {
-        IpRoute exit = Iproute2Client.parseRoute("default table 5182 scope link src 10.9.0.1 metric 1000");
-        assertEquals(new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("10.9.0.1"), 0), exit);
-        IpRoute exitV6 = Iproute2Client.parseRoute("default table 5182 src fd00::1 metric 500 pref medium");
-        assertEquals(Prefix.parse("::/0"), Objects.requireNonNull(exitV6).destination());
-        assertEquals(
-                new IpRoute(Prefix.parse("10.1.0.0/16"), null, 0),
-                Iproute2Client.parseRoute("10.1.0.0/16 table 5181 scope link metric 1000"));
-        for (String line : List.of(
-                "default scope link metric 1000",
-                "default table 51820 scope link",
-                "10.1.0.0/16 scope link metric 1000",
-                "local 10.9.0.1 table local proto kernel scope host src 10.9.0.1",
-                "multicast ff00::/8 table local proto kernel metric 256 pref medium",
-                "fe80::/64 proto kernel metric 256 pref medium")) {
-            assertNull(Iproute2Client.parseRoute(line), line);
-        }
     }
 
     private static RouteConfig dualStackConfig(Node node, boolean exit) {

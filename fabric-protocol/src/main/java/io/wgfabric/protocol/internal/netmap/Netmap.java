@@ -37,6 +37,7 @@ import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -72,7 +73,8 @@ import org.jspecify.annotations.Nullable;
  * @param minFeatureLevel the feature level that an agent must support to enforce this netmap; null for any. A build
  *     that does not support it reads the access policy as empty, which blocks application traffic
  * @param hiddenRoutes the otherwise unlisted subnets that the receiver must not reach in another way; null if there are none.
- *     Queries to an upstream DNS server there would leave unencrypted, and a public subnet would count as the internet
+ *     Traffic to a subnet without a router would leave unencrypted, and so would queries to an upstream DNS server behind a
+ *     hidden router. A public subnet would count as the internet
  * @param flowLogs true if the receiver records its connections; otherwise null
  */
 public record Netmap(
@@ -538,8 +540,20 @@ public record Netmap(
                 dns.equals(DnsSettings.DEFAULT) ? null : dns,
                 cluster.gateways(),
                 null,
-                null,
+                routesWithoutRouter(cluster, view),
                 cluster.meshSettings().flowLogs() ? true : null);
+    }
+
+    /** Returns the approved subnets that no active node routes, for example because their router is quarantined. */
+    private static List<Prefix> routesWithoutRouter(Cluster cluster, FabricStateView view) {
+        Collection<Node> routers = view.routers();
+        Set<Prefix> routes = new TreeSet<>();
+        cluster.tagRoutes().values().forEach(routes::addAll);
+        routers.forEach(router -> routes.addAll(router.routing().approved()));
+        routers.stream()
+                .filter(Node::isActive)
+                .forEach(router -> router.routing().activeRoutes().forEach(routes::remove));
+        return routes.stream().filter(route -> route.length() > 0).toList();
     }
 
     /**

@@ -277,7 +277,9 @@ public final class NetmapFactory {
             PacketFilterCompiler filters = peers.filters();
             spoke = new Netmap.SpokeConfig(
                     self.id(),
-                    peers.routesViaHubs().stream().filter(usable).toList(),
+                    Stream.concat(peers.routesViaHubs().stream(), routesWithoutRouter().stream())
+                            .filter(usable)
+                            .toList(),
                     filters == null ? null : filters.compile(self.flowEndpoint(), self.subnetRoutes()));
         }
         members.add(-Collections.binarySearch(members, self, Comparator.comparing(Member::id)) - 1, self);
@@ -332,20 +334,31 @@ public final class NetmapFactory {
      */
     private List<Prefix> hiddenRoutes(Audience audience, Predicate<Prefix> omitted) {
         List<AccessRule> rules = audience.scope().rules();
+        // A spoke sends the subnets that it may use to its hub, even if they have no router.
+        boolean isSpoke = audience.scope().isSpoke();
         if (rules == null) {
-            return List.of();
+            return isSpoke ? List.of() : routesWithoutRouter();
         }
         boolean usesInternet = rules.stream().anyMatch(rule -> rule.to().contains(PolicySelector.INTERNET));
         List<Prefix> dnsServers = SubnetRouteFilter.upstreamServers(header.dnsOrDefault());
-        return view.routers().stream()
+        Predicate<Prefix> mustBeListed = route -> dnsServers.stream().anyMatch(route::contains)
+                || (usesInternet && SubnetRouteFilter.hasPublicAddresses(route));
+        Stream<Prefix> ofHiddenRouters = view.routers().stream()
                 .filter(Node::isActive)
                 .flatMap(router -> router.routing().activeRoutes().stream()
                         .filter(route -> omitted.test(route) || !isKnown(Optional.of(router), audience)))
                 .filter(route -> route.length() > 0)
-                .filter(route -> dnsServers.stream().anyMatch(route::contains)
-                        || (usesInternet && SubnetRouteFilter.hasPublicAddresses(route)))
-                .sorted()
-                .toList();
+                .filter(mustBeListed);
+        Stream<Prefix> withoutRouter = routesWithoutRouter().stream()
+                .filter(
+                        isSpoke
+                                ? omitted.and(mustBeListed)
+                                : mustBeListed.or(route -> SubnetRouteFilter.isNamedBy(rules, route)));
+        return Stream.concat(ofHiddenRouters, withoutRouter).sorted().toList();
+    }
+
+    private List<Prefix> routesWithoutRouter() {
+        return header.routesOfUnlistedNodes();
     }
 
     /** Returns the DNS settings without the records that would reveal the name or address of a hidden node. */

@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.Date;
 import java.util.List;
 import java.util.Objects;
@@ -85,8 +87,21 @@ public final class NetmapVerifier {
     /**
      * Verifies a netmap that was loaded from storage. Applies its deltas up to the first invalid one. Throws {@link
      * CryptoException} if the full netmap is invalid.
+     *
+     * <p>A host without a battery boots with an old clock, and its time server may be behind the tunnel. The certificates
+     * were valid when the netmap was stored, so the time cannot be earlier than their start.
      */
     public RestoreResult restore(SignedNetmap stored) {
+        Instant earliest = unverifiedChain(stored.base()).stream()
+                .map(certificate -> certificate.getNotBefore().toInstant())
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.MIN);
+        return clock.instant().isBefore(earliest)
+                ? new NetmapVerifier(cluster, trustBundle, InstantSource.fixed(earliest)).verifyStored(stored)
+                : verifyStored(stored);
+    }
+
+    private RestoreResult verifyStored(SignedNetmap stored) {
         VerifiedNetmap verified = verifyFull(stored.base(), 1);
         for (int i = 0; i < stored.deltas().size(); i++) {
             try {

@@ -88,6 +88,13 @@ public final class SubnetRouteFilter {
         return route -> route.length() == 0 || usable.stream().anyMatch(route::overlaps);
     }
 
+    /** Returns whether any rule has an address range that overlaps the route. */
+    static boolean isNamedBy(List<AccessRule> rules, Prefix route) {
+        return rules.stream()
+                .anyMatch(rule ->
+                        overlap(ranges(rule.from()), List.of(route)) || overlap(ranges(rule.to()), List.of(route)));
+    }
+
     static List<Prefix> upstreamServers(DnsSettings dns) {
         return dns.upstreams().stream()
                 .flatMap(upstream -> upstream.servers().stream())

@@ -24,6 +24,7 @@ public enum NodeDataFileName {
     ADVERTISED_ROUTES("advertised-routes.json"),
     ROUTES_WITHOUT_SNAT("no-snat-routes.json"),
     DECLINED_ROUTES("declined-routes.json"),
+    ROUTED_NETWORKS("routed-networks.json"),
     DNS("dns.json"),
     SERVICES("services.json"),
     USERSPACE("userspace.json"),

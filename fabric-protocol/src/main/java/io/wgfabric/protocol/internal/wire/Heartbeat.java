@@ -89,7 +89,7 @@ public record Heartbeat(
     public static final String FAILURE_PREFIX = "cannot pass traffic: ";
 
     /** The start of the {@link #tunnelDownReason} for a missing packet filter. */
-    public static final String TUNNEL_DOWN_PREFIX = "the tunnel is down because the access policy cannot be enforced: ";
+    public static final String TUNNEL_DOWN_PREFIX = "the tunnel is down because its packet filter is not active: ";
 
     /** The maximum number of incomplete WireGuard handshakes that one heartbeat reports. */
     public static final int MAX_PENDING_HANDSHAKES = 64;
