@@ -6,7 +6,7 @@
   <!-- No parent, so that importing this BOM does not also import the build's dependency versions. -->
   <groupId>io.wgfabric</groupId>
   <artifactId>fabric-bom</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
 
   <name>WireGuard Fabric BOM</name>

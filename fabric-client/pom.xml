@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.wgfabric</groupId>
     <artifactId>wireguard-fabric</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0</version>
   </parent>
 
   <artifactId>fabric-client</artifactId>

@@ -220,7 +220,7 @@ spec:
       dnsPolicy: ClusterFirstWithHostNet
       containers:
         - name: agent
-          image: wireguard-fabric/agent:0.2.0
+          image: wireguard-fabric/agent:0.3.0
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           env:
@@ -315,7 +315,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: fabric-manager}
       containers:
         - name: manager
-          image: wireguard-fabric/manager:0.2.0
+          image: wireguard-fabric/manager:0.3.0
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
@@ -362,7 +362,7 @@ spec:
             - {name: token, mountPath: /run/token, readOnly: true}
             - {name: tmp, mountPath: /tmp}
         - name: sync-secrets
-          image: wireguard-fabric/manager:0.2.0
+          image: wireguard-fabric/manager:0.3.0
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -2,7 +2,7 @@
 # URL empty if APT can already find the package.
 wgfabric_repository: ""
 wgfabric_key: wgfabric.asc
-# Add wireguard-go if the kernel lacks WireGuard. To pin a version, use "wgfabric=0.2.0". Peers can use
+# Add wireguard-go if the kernel lacks WireGuard. To pin a version, use "wgfabric=0.3.0". Peers can use
 # wgfabric-agent instead, which needs no Java.
 wgfabric_packages: [wgfabric]
 wgfabric_managers: "{{ groups['fabric_managers'] }}"
