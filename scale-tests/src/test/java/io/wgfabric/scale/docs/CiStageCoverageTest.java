@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -36,6 +38,8 @@ final class CiStageCoverageTest {
     private final List<Path> modules = matches("<module>(.+?)<", read(ROOT.resolve("pom.xml"))).stream()
             .map(ROOT::resolve)
             .toList();
+
+    private final Map<Path, List<Path>> dependencies = new HashMap<>();
 
     @Test
     void surefireFindsEveryTestClass() {
@@ -103,14 +107,19 @@ final class CiStageCoverageTest {
     }
 
     private boolean dependsOn(Path module, Path dependency) {
+        return module.equals(dependency)
+                || dependencies.computeIfAbsent(module, this::readDependencies).stream()
+                        .anyMatch(each -> dependsOn(each, dependency));
+    }
+
+    private List<Path> readDependencies(Path module) {
         Set<String> artifacts = matches(
                 "<dependency>\\s*<groupId>io.wgfabric</groupId>\\s*<artifactId>(.+?)<",
                 read(module.resolve("pom.xml")));
-        return module.equals(dependency)
-                || modules.stream()
-                        .filter(each -> artifacts.containsAll(
-                                matches("(?m)^  <artifactId>(.+?)<", read(each.resolve("pom.xml")))))
-                        .anyMatch(each -> dependsOn(each, dependency));
+        return modules.stream()
+                .filter(each ->
+                        artifacts.containsAll(matches("(?m)^  <artifactId>(.+?)<", read(each.resolve("pom.xml")))))
+                .toList();
     }
 
     private static String directory(Path module) {
