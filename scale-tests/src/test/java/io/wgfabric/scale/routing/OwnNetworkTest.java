@@ -115,7 +115,7 @@ final class OwnNetworkTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void subnetWithoutARouterIsUnreachable() {
-        change("node", "quarantine", router.name());
+        change("node", "quarantine", router.name(), "--reason", "stolen");
         assertOnlyTheNodeInsideConnects();
         List.of(web, laptop).forEach(NodeDriver::kill);
         cluster.restart(List.of(web, laptop));
