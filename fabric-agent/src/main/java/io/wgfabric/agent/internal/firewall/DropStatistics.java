@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.firewall;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.family;
 import static io.wgfabric.agent.internal.firewall.NftablesTable.header;
 
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import java.util.Comparator;

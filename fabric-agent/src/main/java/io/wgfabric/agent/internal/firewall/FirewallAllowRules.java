@@ -1,6 +1,8 @@
 package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.IptablesVariants;
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.agent.internal.system.PrivilegedHelper;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;

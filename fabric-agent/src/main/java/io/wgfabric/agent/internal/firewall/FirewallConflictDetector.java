@@ -3,7 +3,9 @@ package io.wgfabric.agent.internal.firewall;
 import static io.wgfabric.agent.internal.system.JsonOutput.text;
 
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.IptablesVariants;
 import io.wgfabric.agent.internal.system.JsonOutput;
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.firewall;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Flow;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.agent.internal.system.JsonOutput;
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange.Protocol;
 import io.wgfabric.api.net.Prefix;

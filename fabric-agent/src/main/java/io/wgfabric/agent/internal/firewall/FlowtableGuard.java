@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.firewall.ForwardedConnection.Tuple;
 import io.wgfabric.agent.internal.flows.FlowRecorder;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Flow;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange.Protocol;

@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.HostResources.Table;
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.SystemEventMonitor;
 import java.lang.System.Logger;

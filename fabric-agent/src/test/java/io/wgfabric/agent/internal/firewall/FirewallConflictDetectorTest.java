@@ -7,6 +7,7 @@ import io.wgfabric.agent.internal.backend.WireGuardTestbed;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector.Conflict;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector.Hook;
 import io.wgfabric.agent.internal.system.HostResources;
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.List;
 import java.util.Set;

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.firewall;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.system.NftablesListing;
 import io.wgfabric.agent.internal.system.OutputNoise;
 import io.wgfabric.api.net.Address;
 import java.util.List;

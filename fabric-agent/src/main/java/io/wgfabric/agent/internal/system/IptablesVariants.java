@@ -1,6 +1,5 @@
-package io.wgfabric.agent.internal.firewall;
+package io.wgfabric.agent.internal.system;
 
-import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +12,11 @@ import java.util.Set;
  * Finds the iptables commands that show this host's rules. The legacy and the nft variant keep separate rules, and the
  * kernel applies both. A program that brings its own iptables may therefore use another one than the host's default.
  */
-final class IptablesVariants {
+public final class IptablesVariants {
     private IptablesVariants() {}
 
     /** Returns one installed command for each variant and address family, preferably the default one. */
-    static List<String> inUse() {
+    public static List<String> inUse() {
         List<String> commands = new ArrayList<>();
         for (String family : List.of("ip", "ip6")) {
             String command = family + "tables";

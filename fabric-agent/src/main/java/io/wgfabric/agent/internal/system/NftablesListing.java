@@ -1,7 +1,5 @@
-package io.wgfabric.agent.internal.firewall;
+package io.wgfabric.agent.internal.system;
 
-import io.wgfabric.agent.internal.system.JsonOutput;
-import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,20 +11,20 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /** The output of one or more {@code nft --json list} commands; see libnftables-json(5). Immutable. */
-record NftablesListing(String output) {
+public record NftablesListing(String output) {
     /** An element of a set. {@code packets} is 0 if it has no counter. */
-    record Element(List<String> fields, long packets) {}
+    public record Element(List<String> fields, long packets) {}
 
-    static NftablesListing read(ProcessRunner runner, String object) {
+    public static NftablesListing read(ProcessRunner runner, String object) {
         return new NftablesListing(run(runner, object).text());
     }
 
-    static ProcessRunner.Result run(ProcessRunner runner, String object) {
+    public static ProcessRunner.Result run(ProcessRunner runner, String object) {
         return runner.run("nft", "--json", "--numeric", "list " + object);
     }
 
     /** Returns the objects of one type, such as {@code table}, {@code chain}, {@code rule} or {@code set}. */
-    Stream<JsonNode> objects(String type) {
+    public Stream<JsonNode> objects(String type) {
         return entries().map(entry -> entry.path(type)).filter(JsonNode::isObject);
     }
 
@@ -36,7 +34,7 @@ record NftablesListing(String output) {
     }
 
     /** Returns the type and name of each object that has a name, such as {@code set hosts}. */
-    Set<String> names() {
+    public Set<String> names() {
         return entries()
                 .flatMap(entry -> entry.properties().stream())
                 .map(object -> object.getKey() + " " + JsonOutput.text(object.getValue(), "name"))
@@ -44,14 +42,14 @@ record NftablesListing(String output) {
     }
 
     /** Returns the number of packets of each named counter. */
-    Map<String, Long> counters() {
+    public Map<String, Long> counters() {
         Map<String, Long> counters = new HashMap<>();
         objects("counter").forEach(counter -> counters.put(JsonOutput.text(counter, "name"), packets(counter)));
         return counters;
     }
 
     /** Returns whether any rule has this string, such as the name of an interface. */
-    boolean mentions(String value) {
+    public boolean mentions(String value) {
         return objects("rule").anyMatch(rule -> contains(rule.path("expr"), value));
     }
 
@@ -62,7 +60,7 @@ record NftablesListing(String output) {
     }
 
     /** Converts the elements of a set, and skips those for which the reader returns null or meets an invalid value. */
-    static <T> List<T> elements(JsonNode set, Function<Element, @Nullable T> reader) {
+    public static <T> List<T> elements(JsonNode set, Function<Element, @Nullable T> reader) {
         return JsonOutput.read(set.path("elem").valueStream(), entry -> {
             // Only an element with a counter or a timeout is wrapped in an object.
             JsonNode value = entry.has("elem") ? entry.path("elem").path("val") : entry;
