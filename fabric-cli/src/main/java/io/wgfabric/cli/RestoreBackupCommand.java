@@ -88,6 +88,7 @@ final class RestoreBackupCommand implements Callable<Integer> {
                 + pluralize(contents.tokens(), "token") + ", managers "
                 + String.join(", ", contents.managers()) + ".");
         out.println("State digest  " + contents.digest().hex());
+        contents.notes().forEach(out::println);
         out.flush();
         if (verifyOnly) {
             return 0;

@@ -151,7 +151,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
                 raft, owner.cluster().text(), owner.node().text(), () -> RaftLogMetricsListener.NONE, failure -> {});
         log.prepareForWriting();
         try {
-            Command command = new RaiseFeatureLevel(3);
+            Command command = new RaiseFeatureLevel(NEXT);
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Instant.EPOCH,

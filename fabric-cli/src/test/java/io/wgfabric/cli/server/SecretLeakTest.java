@@ -301,7 +301,10 @@ class SecretLeakTest {
         byte[] backup = send(server, "GET", "/v1/backup", admin, null);
         outputs.put("backup", backup);
         byte[] sealed = Arrays.copyOfRange(backup, bodyOffset(backup), backup.length);
-        outputs.put("decrypted backup", StateCodec.encode(Backup.parse(sealed).open(new SecretCipher(sealingKey))));
+        outputs.put(
+                "decrypted backup",
+                StateCodec.encode(
+                        Backup.parse(sealed).open(new SecretCipher(sealingKey)).state()));
     }
 
     /** Sends a request and returns the response headers and body. */

@@ -15,7 +15,8 @@ import java.util.Optional;
  * <p>History:
  *
  * <ul>
- *   <li>1: the first release.
+ *   <li>1: 0.2.0.
+ *   <li>2: 0.3.0. Backups state their {@linkplain StorageFormat format}.
  * </ul>
  */
 public final class FeatureLevels {
@@ -23,7 +24,10 @@ public final class FeatureLevels {
     public static final int OLDEST_SUPPORTED = 1;
 
     /** The highest level that this build supports. New clusters start at this level. */
-    public static final int LATEST = 1;
+    public static final int LATEST = 2;
+
+    /** The gate of all changes in 0.3.0. */
+    public static final int RELEASE_0_3 = 2;
 
     private FeatureLevels() {}
 

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -26,6 +27,7 @@ import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.annotation.JsonTypeIdResolver;
 import tools.jackson.databind.exc.InvalidTypeIdException;
+import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.impl.TypeIdResolverBase;
 
@@ -106,12 +108,25 @@ public final class StateCodec {
                 String message = "this manager's software is too old: unknown type '" + unknown.getTypeId() + "'";
                 throw new CodecException(message + "; install a newer version", e);
             }
-            throw new CodecException("cannot decode " + type.getSimpleName() + ": " + firstLine(e), e);
+            if (e instanceof UnrecognizedPropertyException unknown) {
+                String message =
+                        "this manager's software is too old: unknown field '" + unknown.getPropertyName() + "'";
+                throw new CodecException(message + "; install a newer version", e);
+            }
+            throw new CodecException("cannot decode " + type.getSimpleName() + ": " + describe(e), e);
         }
     }
 
-    private static String firstLine(Exception e) {
-        String message = e instanceof JacksonException jackson ? jackson.getOriginalMessage() : e.getMessage();
+    /** Describes a failure in one line, without the parser's own wording. */
+    private static String describe(Throwable e) {
+        if (e instanceof JacksonException jackson) {
+            String path = jackson.getPath().stream()
+                    .map(step -> "/" + Objects.requireNonNullElse(step.getPropertyName(), step.getIndex()))
+                    .collect(Collectors.joining());
+            return (path.isEmpty() ? "malformed data" : "invalid value at " + path)
+                    + (e.getCause() instanceof IllegalArgumentException cause ? ": " + describe(cause) : "");
+        }
+        String message = e.getMessage();
         return message == null
                 ? e.getClass().getSimpleName()
                 : message.lines().findFirst().orElse("");

@@ -12,9 +12,13 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
 import io.wgfabric.core.internal.state.ClusterStateFixtures;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.StorageFormat;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -36,6 +40,8 @@ class BackupTest {
         TokenId token = commands.token(1, NodeRole.PEER, 0);
         commands.join(token, 1).orThrow();
         commands.join(token, 2).orThrow();
+        commands.apply(TestStateMachine.SYSTEM, new RaiseFeatureLevel(FeatureLevels.RELEASE_0_3))
+                .orThrow();
         return commands.state;
     }
 
@@ -51,7 +57,7 @@ class BackupTest {
     void restoresOriginalState() {
         Backup backup = Backup.parse(file);
 
-        assertEquals(state, backup.open(sealer));
+        assertEquals(state, backup.open(sealer).state());
         assertEquals(StateCodec.digest(state), backup.header().digest());
         assertEquals(state.revision(), backup.header().revision());
         assertEquals(1, backup.header().epoch());
@@ -102,21 +108,6 @@ class BackupTest {
     }
 
     @Test
-    void rejectsNewerFormatVersion() {
-        byte[] newer = file.clone();
-        newer[9] = 4;
-
-        assertTrue(restoreError(newer).contains("version 4"));
-    }
-
-    @Test
-    void rejectsBackupOfUnreleasedBuild() {
-        byte[] older = file.clone();
-        older[9] = 2;
-        assertTrue(restoreError(older).contains("written by an unreleased build"));
-    }
-
-    @Test
     void rejectsBrokenAuditChain() {
         AuditLogHashChain audit = state.audit();
         AuditLogHashChain gap = new AuditLogHashChain(audit.entries().minus(2L), audit.count(), audit.lastHash());
@@ -142,5 +133,28 @@ class BackupTest {
         assertArrayEquals(secret, sealer.derive("one").unseal("x", derived.seal("x", secret)));
         assertThrows(RuntimeException.class, () -> sealer.derive("two").unseal("x", derived.seal("x", secret)));
         assertThrows(RuntimeException.class, () -> sealer.unseal("x", derived.seal("x", secret)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(bytes = {2, 4})
+    void rejectsUnknownLayout(byte layout) {
+        byte[] other = file.clone();
+        other[9] = layout;
+
+        String message = restoreError(other);
+
+        assertTrue(message.contains("version " + layout) && message.endsWith("use the version that wrote it"), message);
+    }
+
+    @Test
+    void laterFormatCanBeSavedAndNamesTheVersionThatRestoresIt() {
+        int format = StorageFormat.CURRENT.format() + 1;
+        byte[] later = Backup.seal(state, sealer, NOW, new StorageFormat(format, "99.0.0"));
+
+        assertEquals(state.revision(), Backup.parse(later).header().revision());
+        assertEquals(
+                "the backup has format " + format + ", which version " + BuildVersion.text()
+                        + " cannot read; use version 99.0.0 or later",
+                restoreError(later));
     }
 }

@@ -414,7 +414,7 @@ final class FuzzTargets {
         SecretCipher sealer = sealer();
         return input -> {
             try {
-                assertEquals(state, Backup.parse(input).open(sealer));
+                assertEquals(state, Backup.parse(input).open(sealer).state());
                 return true;
             } catch (BackupException e) {
                 return false;

@@ -53,17 +53,24 @@ import org.jspecify.annotations.Nullable;
 public final class BackupRestorer {
     private final Backup.Header header;
     private final FabricState state;
+    private final List<String> notes;
     private final SecretCipher sealer;
     private final byte[] sealingKey;
 
-    private BackupRestorer(Backup.Header header, FabricState state, byte[] sealingKey) {
+    private BackupRestorer(Backup.Header header, Backup.Contents contents, byte[] sealingKey) {
         this.header = header;
-        this.state = state;
+        state = contents.state();
+        notes = contents.notes();
         this.sealingKey = sealingKey;
         sealer = new SecretCipher(sealingKey);
     }
 
-    /** A summary of a backup's contents. {@code managers} names the managers that a restore removes. */
+    /**
+     * A summary of a backup's contents.
+     *
+     * @param managers the managers that a restore removes
+     * @param notes what the conversion from an earlier format changes for users
+     */
     public record BackupSummary(
             ClusterId cluster,
             long epoch,
@@ -71,7 +78,8 @@ public final class BackupRestorer {
             Bytes digest,
             int nodes,
             int tokens,
-            List<String> managers) {}
+            List<String> managers,
+            List<String> notes) {}
 
     /**
      * The result of a restore.
@@ -93,6 +101,7 @@ public final class BackupRestorer {
     public static BackupRestorer verify(byte[] contents, @Nullable Path keyFile, PassphraseProvider passphrase)
             throws IOException {
         Backup backup = Backup.parse(contents);
+        backup.requireReadable();
         Backup.Header header = backup.header();
         if (keyFile == null) {
             throw new IOException(
@@ -118,7 +127,8 @@ public final class BackupRestorer {
                 view.nodes().stream()
                         .filter(Node::isManager)
                         .map(node -> node.name().text())
-                        .toList());
+                        .toList(),
+                notes);
     }
 
     /**

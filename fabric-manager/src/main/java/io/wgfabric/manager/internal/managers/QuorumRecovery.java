@@ -28,6 +28,7 @@ import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.internal.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.internal.storage.DataDirectory.PendingRecovery;
+import io.wgfabric.manager.internal.storage.FormatUpgrade;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
@@ -122,6 +123,7 @@ public final class QuorumRecovery implements AutoCloseable {
     public static QuorumRecovery open(Path dataDirectory, ManagerDependencies environment) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDirectory);
         try {
+            FormatUpgrade.check(directory);
             return new QuorumRecovery(directory, environment);
         } catch (IOException | RuntimeException e) {
             directory.close();
@@ -181,6 +183,7 @@ public final class QuorumRecovery implements AutoCloseable {
     public Revision execute(String user, String reason) throws IOException {
         directory.unlockIfEncrypted(environment.passphrase());
         requireOthersDown();
+        FormatUpgrade.apply(directory);
         begin(user, reason);
         makeSoleVoter();
         Revision revision = commitEpoch();

@@ -16,6 +16,7 @@ import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.manager.internal.managers.ManagerRemovalDetector;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.FailedInitCleanupHook;
+import io.wgfabric.manager.internal.storage.FormatUpgrade;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ReplicatedHostSettings;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
@@ -240,6 +241,7 @@ public final class ManagerLauncher {
             keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
             directory.unlock(keyFile);
             requireRestartable(directory, settings, environment);
+            FormatUpgrade.apply(directory);
             directory.updateSettings(settings);
             List<HostPort> hints = managers.stream()
                     .filter(address -> !address.equals(settings.apiAddress()))

@@ -203,13 +203,13 @@ public final class DataDirectory implements AutoCloseable {
 
     public static DataDirectory open(Path root) throws IOException {
         requireManager(root);
-        requireCurrentFormat(root);
+        requireReadableFormat(root);
         return new DataDirectory(root, false, lock(root));
     }
 
     /** Throws if the directory holds a manager whose files this build cannot read. */
-    private static void requireCurrentFormat(Path root) throws IOException {
-        new IdentityStore(nodeDirectory(root)).requireCurrentFormat();
+    private static void requireReadableFormat(Path root) throws IOException {
+        new IdentityStore(nodeDirectory(root)).requireReadableFormat();
     }
 
     private static void requireManager(Path root) throws IOException {
@@ -388,7 +388,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private static <T> T read(Path root, String name, Class<T> type) throws IOException {
-        requireCurrentFormat(root);
+        requireReadableFormat(root);
         try {
             return Json.mapper().readValue(Files.readAllBytes(root.resolve(name)), type);
         } catch (JacksonException e) {

@@ -84,7 +84,9 @@ class BackupRestorerTest extends ClusterTestBase {
     }
 
     private FabricState backupState() throws IOException {
-        return Backup.parse(Files.readAllBytes(root.resolve("backup"))).open(new SecretCipher(backupKey()));
+        return Backup.parse(Files.readAllBytes(root.resolve("backup")))
+                .open(new SecretCipher(backupKey()))
+                .state();
     }
 
     private byte[] backupKey() throws IOException {

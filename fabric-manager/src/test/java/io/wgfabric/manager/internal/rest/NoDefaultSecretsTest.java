@@ -69,8 +69,8 @@ class NoDefaultSecretsTest {
             for (Path file : tree.filter(Files::isRegularFile).sorted().toList()) {
                 boolean ownerOnly = Files.getPosixFilePermissions(file).size() == 2;
                 // These files hold no secrets, only the format, the epoch and the managers' addresses.
-                boolean nonSecret =
-                        Stream.of("format.json", "epoch.json", "managers.json").anyMatch(file::endsWith);
+                boolean nonSecret = Stream.of("format.json", "release.json", "epoch.json", "managers.json")
+                        .anyMatch(file::endsWith);
                 if (ownerOnly && !nonSecret && !file.startsWith(data.resolve("raft")) && Files.size(file) > 0) {
                     String name = data.relativize(file).toString();
                     secrets.put(name, Bytes.sha256(Files.readAllBytes(file)).hex());

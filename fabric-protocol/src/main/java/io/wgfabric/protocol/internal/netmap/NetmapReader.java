@@ -29,6 +29,9 @@ public final class NetmapReader {
             return Json.readTolerant(json, type);
         } catch (JacksonException e) {
             JsonNode document = Json.mapper().readTree(json);
+            if (Format1NetmapReader.isNeededFor(document.at(headerPointer))) {
+                return Format1NetmapReader.read(json, type);
+            }
             if (!(document.at(headerPointer) instanceof ObjectNode header)
                     || !Netmap.isUnsupported(header.path("minFeatureLevel").asInt(0))) {
                 throw e;

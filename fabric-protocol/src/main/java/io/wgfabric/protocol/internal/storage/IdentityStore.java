@@ -53,14 +53,6 @@ public final class IdentityStore {
         }
     }
 
-    /**
-     * The version of the layout of a data directory, which includes a manager's files and its Raft log. It changes only
-     * if a release cannot read the files of the previous one; a change to the replicated state needs a feature level.
-     */
-    private record Format(int version) {
-        static final Format CURRENT = new Format(2);
-    }
-
     private final NodeDataDirectory directory;
     private final CachedFile<X509Certificate> certificate =
             new CachedFile<>(NodeDataFileName.TLS_CERTIFICATE, bytes -> Certificates.decode(Bytes.of(bytes)));
@@ -94,33 +86,23 @@ public final class IdentityStore {
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }
-        requireCurrentFormat();
+        requireReadableFormat();
         return directory.read(NodeDataFileName.IDENTITY, Identity.class);
     }
 
     /**
      * Throws if the node joined with software whose files this build cannot read. Call it before reading any of them.
      */
-    public void requireCurrentFormat() throws IOException {
-        if (!hasJoined()) {
-            return;
-        }
-        if (!directory.exists(NodeDataFileName.FORMAT)) {
-            throw new IOException(directory.resolve(NodeDataFileName.FORMAT)
-                    + " is missing; if the data directory was copied, copy all of it");
-        }
-        int version = directory.read(NodeDataFileName.FORMAT, Format.class).version();
-        if (version != Format.CURRENT.version()) {
-            throw new IOException(
-                    directory.path() + " has format version " + version + ", but this software reads version "
-                            + Format.CURRENT.version() + "; install the release that wrote it");
+    public void requireReadableFormat() throws IOException {
+        if (hasJoined()) {
+            new FormatMarker(directory).requireReadable();
         }
     }
 
     /** Stores the identity, which marks the node as joined. */
     public void saveIdentity(Identity identity) throws IOException {
         if (!hasJoined()) {
-            directory.write(NodeDataFileName.FORMAT, Format.CURRENT);
+            new FormatMarker(directory).markCurrent();
         }
         directory.write(NodeDataFileName.IDENTITY, identity);
     }

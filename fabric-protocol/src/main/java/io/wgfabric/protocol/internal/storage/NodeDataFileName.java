@@ -32,6 +32,7 @@ public enum NodeDataFileName {
     PATHS("paths.json"),
     UNREPORTED_FLOWS("unreported-flows"),
     FORMAT("format.json"),
+    RELEASE("release.json"),
     /** Written first and deleted last, so it shows that the other files are a node's. */
     WIREGUARD_KEYS("wireguard.json");
 
