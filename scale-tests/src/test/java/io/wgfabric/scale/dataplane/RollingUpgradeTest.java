@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.protocol.internal.BuildVersion;
@@ -13,40 +13,39 @@ import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ContinuousPing;
 import io.wgfabric.simulation.internal.machine.Durations;
-import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
-import io.wgfabric.simulation.internal.machine.TestFileUtils;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests a rolling upgrade and rollback. Following the runbook, it upgrades node by node from this build to a later
- * version. The cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages
- * repository} builds both packages.
- *
- * <p>The later version is this one with {@code .ci/next-version.patch}, which makes each kind of protocol change. Agents
- * report their {@code os} in a new heartbeat field. At the next feature level, a new command stores it in the node, from
- * where it reaches the netmap. The patch also rewords the audit message of a join.
+ * Follows the runbook to upgrade a cluster of the previous release to this build, and to roll it back. Throughout, each
+ * peer pings the next. {@code .ci/previous-release} builds that release.
  */
-@Tag("packages")
+@Tag("upgrade")
 final class RollingUpgradeTest {
-    private static final Path PACKAGES = Path.of("../target/packages");
-    private static final String NEXT_VERSION = "99.0.0";
-    private static final String REWORDED_MESSAGE = "became a member";
     private static final Duration PING_INTERVAL = Duration.ofMillis(100);
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(200);
+
+    private final Path oldLauncher = launcher("fabric.previous.launcher");
+    private final Path newLauncher = launcher("fabric.launcher");
+
+    /** The IDs of the tokens whose creation a manager has acknowledged. */
+    private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -55,35 +54,26 @@ final class RollingUpgradeTest {
     @SuppressWarnings("NullAway.Init")
     private ClusterDriver cluster;
 
-    /**
-     * Unpacks a Debian package and returns its launcher script. Runs the script once to create the class data sharing
-     * (CDS) archive.
-     */
-    private Path unpack(String file, String name) {
-        ExternalCommandRunner.runChecked(
-                "dpkg-deb",
-                "-x",
-                PACKAGES.resolve(file).toString(),
-                directory.resolve(name).toString());
-        Path launcher = directory.resolve(name + "/usr/share/wgfabric/fabric");
-        assertTrue(ExternalCommandRunner.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
-                .ok());
-        return launcher;
+    private static Path launcher(String property) {
+        return Path.of(Objects.requireNonNull(System.getProperty(property), "set -D" + property));
     }
 
     @Test
-    void upgradeAndRollbackLoseNoPackets() {
-        Path oldLauncher = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "old");
-        Path newLauncher = unpack("next/next.deb", "new");
-        try (ClusterDriver started = ClusterDriver.of(3, 10)
+    void upgradeAndRollbackLoseNoPacketsOrWrites() {
+        try (ClusterDriver started = ClusterDriver.of(3, 4)
                 .withRoutedNetwork()
                 .withLauncher(oldLauncher)
                 .start()) {
             cluster = started;
             cluster.awaitMesh().requireComplete();
             List<NodeDriver> managers = cluster.managers();
+            List<NodeDriver> peers = cluster.peers();
             NodeDriver first = managers.get(0);
-            measure("upgrade and roll back one manager", cluster.peers(), () -> {
+            String oldVersion = cluster.runCliJson("status").required("version").asString();
+            int oldLevel = featureLevel();
+            assertNotEquals(BuildVersion.text(), oldVersion);
+
+            measureWithWrites("upgrade and roll back one manager", () -> {
                 NodeDriver canary = managers.get(2);
                 switchVersion(canary, newLauncher);
                 cluster.runCliJson("node", "remove", canary.name());
@@ -96,42 +86,88 @@ final class RollingUpgradeTest {
             Path sealingKey = directory.resolve("sealing.key");
             first.runChecked(
                     "cp", first.local().dataDirectory().resolve("sealing.key").toString(), sealingKey.toString());
-            int featureLevel = cluster.runCliJson("status").path("featureLevel").asInt();
-            assertFalse(first.runCli("audit", "--limit", "1000").contains(REWORDED_MESSAGE));
-            NodeDriver earlyPeer = cluster.peers().get(0);
-            measure("upgrade one peer, then the managers", cluster.peers(), () -> {
-                switchVersion(earlyPeer, newLauncher);
-                awaitNode(earlyPeer, "version", NEXT_VERSION);
-                for (NodeDriver manager : managers) {
-                    assertEquals(
-                            featureLevel,
-                            cluster.runCliJson("status").path("featureLevel").asInt());
+            List<String> beforeBackup = List.copyOf(acknowledged);
+
+            measureWithWrites("upgrade one peer, then the managers, and kill one", () -> {
+                switchVersion(peers.get(0), newLauncher);
+                switchVersion(first, newLauncher);
+                awaitNode(first, "version", BuildVersion.text());
+                Path mixed = directory.resolve("mixed.backup");
+                first.runCli("backup", mixed);
+                runOldCli(first, "restore", mixed, "--backup-key", sealingKey, "--check");
+
+                NodeDriver leader = cluster.leader();
+                leader.kill();
+                int written = acknowledged.size();
+                Await.until("writes without " + leader, () -> acknowledged.size() > written + 5);
+                leader.restart();
+
+                for (NodeDriver manager : managers.subList(1, managers.size())) {
+                    assertEquals(oldLevel, featureLevel());
                     switchVersion(manager, newLauncher);
                 }
-                awaitNode(first, "kernel", "Linux");
-                cluster.peers().forEach(RollingUpgradeTest::awaitNewNetmapField);
+                Await.until("the new feature level", () -> featureLevel() == FeatureLevels.LATEST);
+            });
+
+            measureWithWrites("serve old agents and commands", () -> {
+                awaitNode(peers.get(1), "version", oldVersion);
+                cluster.rotateKeys(peers.get(1));
+                NodeDriver late = cluster.addPeer();
+                cluster.awaitMesh().requireComplete();
+                awaitNode(late, "version", oldVersion);
+                cluster.remove(late);
+                runOldCli(
+                        first,
+                        "backup",
+                        directory.resolve("after.backup"),
+                        "--context",
+                        first.local().dataDirectory().resolve("operator.json"));
                 assertNoRejectedNetmaps();
             });
-            assertTrue(first.runCli("audit", "--limit", "1000").contains(REWORDED_MESSAGE));
+
+            measureWithWrites("upgrade the other peers", () -> {
+                peers.stream().skip(1).forEach(node -> switchVersion(node, newLauncher));
+                awaitVersion(BuildVersion.text(), FeatureLevels.LATEST);
+            });
+            cluster.awaitConsistentState();
+            assertTokensExist(acknowledged);
             first.runCli("audit", "--verify");
-            measure("upgrade the other peers", cluster.peers(), () -> {
-                cluster.peers().stream().skip(1).forEach(node -> switchVersion(node, newLauncher));
-                awaitVersion(NEXT_VERSION, FeatureLevels.LATEST + 1);
+
+            // The backup contains this peer's old keys, so after a restore it is unreachable until it rotates again.
+            List<NodeDriver> others =
+                    peers.stream().filter(peer -> !peer.equals(peers.get(1))).toList();
+            measure("restore the old backup with the new version", others, () -> {
+                restore(managers, newLauncher, backup, sealingKey, 2);
+                awaitVersion(BuildVersion.text(), FeatureLevels.LATEST);
             });
-            // The backup contains this peer's old keys, so after the restore it is unreachable until it rotates again.
-            NodeDriver rotated = cluster.peers().get(0);
-            cluster.rotateKeys(rotated);
+            assertTokensExist(beforeBackup);
             cluster.awaitMesh().requireComplete();
-            List<NodeDriver> others = cluster.peers().subList(1, cluster.peers().size());
-            ContinuousPing rotatedPeerPings = rotated.startPing(others.get(0).v4(), PING_INTERVAL);
+
             measure("roll back all nodes from the backup", others, () -> {
-                cluster.peers().forEach(node -> switchVersion(node, oldLauncher));
-                restore(managers, oldLauncher, backup, sealingKey);
-                awaitVersion(BuildVersion.text(), featureLevel);
+                peers.forEach(node -> switchVersion(node, oldLauncher));
+                restore(managers, oldLauncher, backup, sealingKey, 3);
+                awaitVersion(oldVersion, oldLevel);
             });
+            assertTokensExist(beforeBackup);
             cluster.awaitMesh().requireComplete();
-            System.out.println("Pings of the peer that rotated its keys after the backup: " + rotatedPeerPings.stop());
         }
+    }
+
+    private void runOldCli(NodeDriver host, Object... arguments) {
+        host.runChecked(Stream.concat(Stream.of(oldLauncher), Stream.of(arguments))
+                .map(Object::toString)
+                .toArray(String[]::new));
+    }
+
+    private int featureLevel() {
+        return cluster.restClient().get("/v1/status").required("featureLevel").asInt();
+    }
+
+    private void assertTokensExist(Collection<String> ids) {
+        assertFalse(ids.isEmpty());
+        ids.forEach(id -> assertEquals(
+                id, cluster.restClient().get("/v1/tokens/" + id).path("id").asString()));
+        System.out.println("All " + ids.size() + " acknowledged writes are present");
     }
 
     private void awaitNode(NodeDriver node, String field, String value) {
@@ -142,15 +178,6 @@ final class RollingUpgradeTest {
                         .path(field)
                         .asString("")
                         .equals(value));
-    }
-
-    /** An agent stores a netmap or delta only after it has verified the signature and the digest. */
-    private static void awaitNewNetmapField(NodeDriver peer) {
-        Await.until(peer + " to store the new netmap field", () -> {
-            String stored = TestFileUtils.read(peer.local().dataDirectory().resolve("netmap.jws"), 0);
-            String base = new String(Base64.getUrlDecoder().decode(stored.split("\\.", -1)[1]), StandardCharsets.UTF_8);
-            return (base + stored).contains("\"kernel\":\"Linux\"");
-        });
     }
 
     private void assertNoRejectedNetmaps() {
@@ -182,11 +209,20 @@ final class RollingUpgradeTest {
         manager.awaitReady();
     }
 
-    private void restore(List<NodeDriver> managers, Path oldLauncher, Path backup, Path sealingKey) {
-        managers.forEach(manager -> wipe(manager, oldLauncher));
+    private void restore(List<NodeDriver> managers, Path launcher, Path backup, Path sealingKey, int epoch) {
+        managers.forEach(manager -> wipe(manager, launcher));
         NodeDriver first = managers.get(0);
         first.runCli(
-                "restore", backup, "--backup-key", sealingKey, "--name", first.name(), "--advertise", first.address());
+                "restore",
+                backup,
+                "--backup-key",
+                sealingKey,
+                "--name",
+                first.name(),
+                "--advertise",
+                first.address(),
+                "--epoch",
+                epoch);
         first.restart();
         managers.stream().skip(1).forEach(this::join);
     }
@@ -200,12 +236,7 @@ final class RollingUpgradeTest {
                     .filter(node -> node.path("status").asString().equals("online")
                             && node.path("version").asString("").equals(version))
                     .count();
-            return matching == cluster.nodes().size()
-                    && cluster.restClient()
-                                    .get("/v1/status")
-                                    .path("featureLevel")
-                                    .asInt()
-                            == featureLevel;
+            return matching == cluster.nodes().size() && featureLevel() == featureLevel;
         });
     }
 
@@ -215,27 +246,32 @@ final class RollingUpgradeTest {
                         peers.get(i).startPing(peers.get((i + 1) % peers.size()).v4(), PING_INTERVAL))
                 .reduce(ContinuousPing::and)
                 .orElseThrow();
+        long startNanos = System.nanoTime();
+        PingStats stats = pings.measureDuring(change);
+        System.out.println(step + ": " + Durations.format(Durations.since(startNanos)) + "; " + stats);
+        assertEquals(0, stats.lost(), step);
+    }
+
+    private void measureWithWrites(String step, Runnable change) {
         AtomicBoolean done = new AtomicBoolean();
         CompletableFuture<Duration> maxLatency =
                 CompletableFuture.supplyAsync(() -> maxWriteLatency(done), task -> new Thread(task).start());
-        long startNanos = System.nanoTime();
-        PingStats stats;
         try {
-            stats = pings.measureDuring(change);
+            measure(step, cluster.peers(), change);
         } finally {
             done.set(true);
         }
-        System.out.println(step + ": " + Durations.format(Durations.since(startNanos)) + "; " + stats
-                + "; max write latency " + Durations.format(maxLatency.join()));
-        assertEquals(0, stats.lost(), step);
+        System.out.println(step + ": max write latency " + Durations.format(maxLatency.join()));
     }
 
     /** Returns the highest latency of a series of writes. Writes continue until {@code done} is set. */
     private Duration maxWriteLatency(AtomicBoolean done) {
         List<Duration> times = new ArrayList<>();
         while (!done.get()) {
-            times.add(Durations.measure(
-                    () -> cluster.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"))));
+            times.add(Durations.measure(() -> acknowledged.add(cluster.restClient()
+                    .sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"))
+                    .findValue("id")
+                    .asString())));
             Await.sleep(WRITE_INTERVAL);
         }
         return Durations.max(times);
