@@ -70,6 +70,7 @@ final class RunbookTest {
     @ValueSource(
             strings = {
                 "high-availability",
+                "upgrade",
                 "backup-and-recovery",
                 "manager-recovery",
                 "disk-loss-drill",
