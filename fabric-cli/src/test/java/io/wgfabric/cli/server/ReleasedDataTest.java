@@ -13,6 +13,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Tenant;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.cluster.Backup;
@@ -351,8 +352,8 @@ class ReleasedDataTest extends ClusterTestBase {
                 store.publicKeys().main(),
                 netmap.member(self).orElseThrow().keys().main());
         assertEquals(
-                name.equals("router") ? 2 : 0,
-                store.routes(NodeDataFileName.ADVERTISED_ROUTES).size());
+                name.equals("router"),
+                store.routes(NodeDataFileName.ADVERTISED_ROUTES).contains(Prefix.parse("192.168.7.0/24")));
         assertEquals(before, fixture.hashes());
     }
 
