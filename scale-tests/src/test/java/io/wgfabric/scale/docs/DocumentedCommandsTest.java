@@ -32,6 +32,7 @@ final class DocumentedCommandsTest {
             "fabric lab --keep", // KeptLabTest
             "fabric peer join --manager HOST --pin PIN --login", // UserNodesScenario
             "fabric peer login", // UserNodesScenario
+            "fabric restore FILE --backup-key KEY --data DIR --advertise HOST --no-tunnel", // EmbeddedRestoreTest
             "fabric operator login --manager HOST --pin PIN"); // AbstractProviderSignInTest
 
     private static List<CommandLine> withSubcommands(CommandLine command) {
