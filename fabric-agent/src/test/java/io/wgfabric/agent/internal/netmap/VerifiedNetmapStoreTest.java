@@ -144,11 +144,21 @@ class VerifiedNetmapStoreTest {
         VerifiedNetmapStore restarted = netmapStore();
 
         LocalNodeStore store = new LocalNodeStore(directory);
-        VerifiedNetmapStore clockAtEpoch = netmapStore(InstantSource.fixed(Instant.EPOCH));
+        VerifiedNetmapStore afterExpiry = netmapStore(InstantSource.fixed(Instant.parse("2500-01-01T00:00:00Z")));
         SignedNetmap stored = store.netmapFile().read().orElseThrow();
 
-        assertThrows(CryptoException.class, () -> clockAtEpoch.restore(stored));
+        assertThrows(CryptoException.class, () -> afterExpiry.restore(stored));
         assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 5_000)));
+    }
+
+    @Test
+    void oldClockRestoresTheStoredNetmapButAcceptsNoNewOne() throws IOException {
+        Netmap accepted = netmapStore().accept(netmap(2, 40));
+        VerifiedNetmapStore clockAtEpoch = netmapStore(InstantSource.fixed(Instant.EPOCH));
+        SignedNetmap stored = new LocalNodeStore(directory).netmapFile().read().orElseThrow();
+
+        assertEquals(accepted, clockAtEpoch.restore(stored).verified().netmap());
+        assertThrows(CryptoException.class, () -> clockAtEpoch.accept(netmap(2, 41)));
     }
 
     @Test
