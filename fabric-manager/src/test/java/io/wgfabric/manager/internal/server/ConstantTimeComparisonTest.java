@@ -41,6 +41,7 @@ class ConstantTimeComparisonTest {
             Map.entry("Backup.java", "file magic number"),
             Map.entry("Bytes.java", "never holds a plaintext secret"),
             Map.entry("ClusterTrustManager.java", "certificates are public"),
+            Map.entry("Format1Converter.java", "two encodings of the same state"),
             Map.entry("HistoryFingerprint.java", "datagram magic number"),
             Map.entry("IdentityStore.java", "certificates are public"),
             Map.entry("FabricStateReplica.java", "datagram topic"),
