@@ -54,11 +54,9 @@ class LauncherJvmOptionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"25, '', false", "25, '', true", "25, -XX:+UseG1GC, false"})
-    void collectsOnGrowthOnlyWithANewerSerialCollector(int version, String options, boolean enabled) throws Exception {
-        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"" + version + "\"\n");
-        Files.createDirectories(home.resolve("java-" + version));
-        String arguments = launch("package", "FABRIC_JAVA_OPTS", options);
+    @CsvSource({"package, '', true", "image, '', true", "package, -XX:+UseG1GC, false", "image, -XX:+UseG1GC, false"})
+    void collectsOnGrowthOnlyWithTheSerialCollector(String launcher, String options, boolean enabled) throws Exception {
+        String arguments = launch(launcher, "FABRIC_JAVA_OPTS", options);
         // The last value of a property applies.
         String property = "-Dfabric.heap.collectOnGrowth=";
         assertEquals(enabled, arguments.lastIndexOf(property + true) > arguments.lastIndexOf(property + false));

@@ -33,7 +33,7 @@ class LauncherScriptTest {
     void install() throws IOException {
         installLauncher(home);
         Files.createDirectories(home.resolve("bin"));
-        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
         Path java = Files.writeString(home.resolve("bin").resolve("java"), """
                 #!/bin/sh
                 printf '%s\\n' "$@" >"$0.arguments"
@@ -147,7 +147,7 @@ class LauncherScriptTest {
         setAge(Files.createFile(home.resolve("pom.xml")), 2);
         installLauncher(home.resolve("target/fabric/build-1-1"));
         Files.createFile(home.resolve("target/fabric/build-1-1/stamp"));
-        Files.createDirectory(home.resolve("target/fabric/build-1-1/java-17.0.1"));
+        Files.createDirectory(home.resolve("target/fabric/build-1-1/java-25.0.1"));
         Files.writeString(home.resolve("target/fabric/current"), "build-1-1\n");
         Path target = home.toRealPath().resolve("fabric-cli/native/target");
         assertEquals("status, token none", launch("status"));
