@@ -94,7 +94,7 @@ final class RaftStressTest extends ClusterTestBase {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void keepsItsInvariantsInAShortRun() throws Exception {
         run(100);
     }

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Runs each scenario on unmodified jgroups-raft, where the defect must occur, and on this engine, where it must not. If
  * a new jgroups-raft release fixes a defect, its test fails, and the workaround can be reconsidered.
  */
-@Tag("slow")
+@Tag("extended")
 final class StockDefectsTest {
     enum Engine {
         STOCK,

@@ -57,7 +57,7 @@ class PeerConnectionSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("extended")
     void simultaneousFirstPacketsDoNotCollide(Network network) {
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedTunnel tunnel = tunnel(network, seed);
@@ -104,7 +104,7 @@ class PeerConnectionSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("extended")
     void pairFallsSilentAndWakesAgain(Network network) {
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedTunnel tunnel = tunnel(network, seed);
@@ -129,7 +129,7 @@ class PeerConnectionSimulationTest {
     /** The two ends go idle at different times, and a packet may come at any moment in between. */
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("extended")
     void sporadicPacketsAreNeverLost(Network network) {
         for (int seed = 0; seed < SEEDS / 10; seed++) {
             SimulatedTunnel tunnel = tunnel(network, seed);
@@ -145,7 +145,7 @@ class PeerConnectionSimulationTest {
     @ParameterizedTest
     @CsvSource({"10,false,2500", "200,false,2500", "1000,false,2500", "10,true,3000", "200,true,3000", "1000,true,3000"
     })
-    @Tag("slow")
+    @Tag("extended")
     void failsOverAtAnyPacketRateAndReturnsWithoutLoss(int intervalMillis, boolean samplesTraffic, int outageMillis) {
         for (int seed = 0; seed < SEEDS / 3; seed++) {
             SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);

@@ -63,7 +63,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks how much work a manager does per node join. It counts commands, signatures and bytes, not time. */
-@Tag("slow")
+@Tag("extended")
 class NodeJoinPerformanceTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
     private static final int SMALL_CLUSTER = 50;

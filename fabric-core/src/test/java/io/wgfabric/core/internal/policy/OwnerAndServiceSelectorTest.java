@@ -70,7 +70,7 @@ final class OwnerAndServiceSelectorTest {
 
     @ParameterizedTest
     @EnumSource(Topology.class)
-    @Tag("slow")
+    @Tag("extended")
     void everyNetmapAgreesWithTheModel(Topology topology) {
         machine.commit(new SetMeshSettings(MeshSettings.DEFAULT.withTopology(topology)));
         for (String owner : new String[] {"ann", "ben", null}) {
@@ -183,7 +183,7 @@ final class OwnerAndServiceSelectorTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void joinAmongAThousandUsersChangesOnlyTheNetmapsOfItsOwnerAndTheManagers() {
         machine.commit(TestStateMachine.allow("user:*", "self"));
         Set<NodeId> expected = new HashSet<>(Set.of(NodeId.of(1)));

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Shows that the simulation's checks can fail: each injected bug must be reported by the check meant for it. */
-@Tag("slow")
+@Tag("extended")
 class SimulationMutationTest {
     private static final String API = "fabric-api/src/main/java/io/wgfabric/api/";
     private static final String CORE = "fabric-core/src/main/java/io/wgfabric/core/internal/";

@@ -46,7 +46,7 @@ class SimulationTest {
             "advance-rotation accepted");
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void invariantsHoldAndClusterConvergesForAllSeeds() {
         Set<String> missing = new TreeSet<>(REQUIRED_OUTCOMES);
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
@@ -69,7 +69,7 @@ class SimulationTest {
 
     /** Without a network, a run is long enough for users to lose and regain their access many times. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void accessInvariantsHoldInLongRuns() {
         Set<String> missing = new TreeSet<>(Set.of(
                 "admit-workload",

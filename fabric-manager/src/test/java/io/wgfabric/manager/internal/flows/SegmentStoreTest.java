@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
+@Tag("extended")
 class SegmentStoreTest {
     private static final long MAX_BYTES = 4 << 20;
     private static final int WEB = 1;

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests CA rotation on running managers. No node may have to rejoin, and the retired CA must grant no access. */
-@Tag("slow")
+@Tag("extended")
 class CaRotationTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

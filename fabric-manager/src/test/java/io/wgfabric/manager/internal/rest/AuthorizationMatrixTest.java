@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
  * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code permissions.txt} holds
  * the expected results.
  */
-@Tag("slow")
+@Tag("extended")
 class AuthorizationMatrixTest {
     private static final List<String> TABLE = SampleRequests.resourceLines("permissions.txt");
     private static final List<String> CALLER_KINDS =

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
  * Sends heartbeats and the other requests of an authenticated peer to a manager. None may cause an internal error, either
  * at once or when an operator reads the result. An input consists of the method, path, query, body and headers.
  */
-@Tag("slow")
+@Tag("extended")
 final class HeartbeatsFuzzTest extends FuzzTestBase {
     private static final NodeId NODE = NodeId.of(1);
     private static final int REQUESTS_PER_MANAGER = 1_000;

@@ -65,7 +65,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void onlyRequestsOfAgentsMayHaveUnknownFields() throws Exception {
         for (String route : openApi.routes()) {
             String body = SampleRequests.body(route, manager);
@@ -89,7 +89,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void requestFieldsAreRequiredExactlyAsDocumented() throws Exception {
         int checked = 0;
         for (String route : openApi.routes()) {
@@ -196,7 +196,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void idempotencyKeyDeduplicatesRetriesAndRejectsReuse() throws Exception {
         int idempotentRoutes = 0;
         for (String route : openApi.routes()) {
@@ -229,7 +229,7 @@ class OpenApiContractTest extends ManagerTestBase {
 
     /** A 405 response must list the allowed methods (RFC 9110 section 15.5.6). */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void unsupportedMethodReturnsAllowHeader() throws Exception {
         TestRestClient operator = manager.operatorClient();
         for (Map.Entry<String, JsonNode> path : openApi.document().path("paths").properties()) {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests certificate renewal and credential revocation across several running managers. */
-@Tag("slow")
+@Tag("extended")
 class CredentialLifecycleTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

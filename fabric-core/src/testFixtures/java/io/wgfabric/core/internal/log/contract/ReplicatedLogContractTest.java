@@ -248,7 +248,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     protected void commandSizeIsLimited() throws Exception {
         String largest = "x".repeat(ReplicatedLog.MAX_COMMAND_BYTES);
 
