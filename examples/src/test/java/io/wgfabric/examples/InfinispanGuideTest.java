@@ -44,7 +44,7 @@ class InfinispanGuideTest {
 
     /** Runs the guide's command with this test's class path, and on ephemeral ports. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void threeNodesPrintTheDocumentedOutput(@TempDir Path directory) throws Exception {
         List<String> ports = LoopbackPorts.find("127.0.0.1", 4);
         String options = String.join(" ", JavaCommandLineBuilder.FAST_STARTUP)

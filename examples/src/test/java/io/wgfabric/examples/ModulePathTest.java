@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compiles the examples as a named module, which can use only exported types, and runs them on the module path. */
-@Tag("slow")
+@Tag("extended")
 class ModulePathTest {
     private static final String HOST = "127.0.0.1";
     private static final Path APPLICATION = Path.of("src/test/resources/modular-application");

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests embedded managers on the JGroups channels of an Infinispan cluster. */
-@Tag("slow")
+@Tag("extended")
 @Timeout(600)
 class SharedChannelTest {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(10);
