@@ -28,8 +28,12 @@ open module io.wgfabric.core {
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.keys to
             io.wgfabric.manager;
+    exports io.wgfabric.core.internal.leader to
+            io.wgfabric.manager;
     exports io.wgfabric.core.internal.log to
             io.wgfabric.jgroups,
+            io.wgfabric.manager;
+    exports io.wgfabric.core.internal.machine to
             io.wgfabric.manager;
     exports io.wgfabric.core.internal.managers to
             io.wgfabric.manager;

@@ -32,9 +32,11 @@ import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.keys.NodeKeyRotationController;
+import io.wgfabric.core.internal.leader.LeaderControlLoop;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.managers.LeaderControlLoop;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
@@ -267,7 +269,7 @@ class EmbeddedFabricTest {
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
         assertEquals(KeyRotationPhase.MOVE_OUT, phase(a));
-        now = now.plus(LeaderControlLoop.PHASE_TIMEOUT);
+        now = now.plus(NodeKeyRotationController.PHASE_TIMEOUT);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
         tickAcrossDrainDelay();
@@ -294,7 +296,7 @@ class EmbeddedFabricTest {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new RotateNodeKey(a.node().id()));
         controller.tick();
-        now = now.plus(LeaderControlLoop.PHASE_TIMEOUT);
+        now = now.plus(NodeKeyRotationController.PHASE_TIMEOUT);
         presence.recordHeartbeat(a.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
         assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
@@ -418,7 +420,7 @@ class EmbeddedFabricTest {
 
     private void tickAcrossDrainDelay() {
         controller.tick();
-        now = now.plus(LeaderControlLoop.DRAIN_DELAY);
+        now = now.plus(NodeKeyRotationController.DRAIN_DELAY);
         controller.tick();
     }
 
@@ -444,8 +446,7 @@ class EmbeddedFabricTest {
      */
     @Test
     void largeStateIsDigestedEveryThousandRevisions() {
-        try (FabricStateReplica replicated =
-                FabricStateReplica.open(new InMemoryReplicatedLog(), InstantSource.system())) {
+        try (FabricStateReplica replicated = ReplicaFactory.open(new InMemoryReplicatedLog(), InstantSource.system())) {
             for (int i = 0; i < 5_500; i++) {
                 if (i == 4_500) {
                     assertEquals(

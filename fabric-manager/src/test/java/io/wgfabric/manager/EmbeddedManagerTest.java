@@ -14,7 +14,7 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.internal.state.AuditLogCursor;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.internal.audit.ChangeFeed;
+import io.wgfabric.core.internal.machine.ChangeFeed;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.manager.internal.rest.InProcessTransport;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;

@@ -13,7 +13,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.cli.migration.WgQuickFile.Section;
 import io.wgfabric.cli.migration.WgQuickFile.Setting;
-import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
+import io.wgfabric.core.internal.state.AddressAllocator.AddressPool;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -12,7 +12,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.cli.migration.WgQuickFile.Section;
 import io.wgfabric.cli.migration.WgQuickFile.Setting;
-import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
+import io.wgfabric.core.internal.state.AddressAllocator.AddressPool;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.util.ArrayList;

@@ -14,8 +14,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.core.internal.devices.DeviceHandler;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.state.SecretNames;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -261,8 +261,7 @@ class ImportCommandTest {
         FabricStateView view = manager.fabric().view();
         // A peer that has only routes is given addresses from the cluster's own two pools.
         List<Prefix> ownPools = view.cluster().orElseThrow().pools().subList(0, 2);
-        boolean psk =
-                view.sealedSecret(DeviceHandler.pskSecretName(device.id())).isPresent();
+        boolean psk = view.sealedSecret(SecretNames.devicePsk(device.id())).isPresent();
         int keepalive = Objects.requireNonNullElse(device.routing().tunnel(), DeviceTunnelOptions.DEFAULT)
                 .keepaliveSeconds();
         return Stream.concat(device.addresses().stream().map(Address::toPrefix), device.routing().approved().stream())

@@ -13,10 +13,10 @@ import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.machine.CommandCodec;
 import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.CommandEnvelope;
@@ -152,7 +152,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         log.prepareForWriting();
         try {
             Command command = new RaiseFeatureLevel(NEXT);
-            byte[] known = StateCodec.encode(new CommandEnvelope(
+            byte[] known = CommandCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Instant.EPOCH,
                     owner.node().text(),

@@ -19,7 +19,7 @@ import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.cluster.Backup;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
-import io.wgfabric.core.internal.replica.OfflineStateLoader;
+import io.wgfabric.core.internal.machine.OfflineStateLoader;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.manager.internal.rest.TestManager;

@@ -4,7 +4,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.audit.AuditEntryInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.AuditEntry;
-import io.wgfabric.core.internal.audit.AuditLogHashChain;
+import io.wgfabric.core.internal.state.AuditLogHashChain;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;

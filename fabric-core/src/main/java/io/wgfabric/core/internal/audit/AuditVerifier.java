@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.audit;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.AuditEntry;
+import io.wgfabric.core.internal.state.AuditLogHashChain;
 import org.jspecify.annotations.Nullable;
 
 /**

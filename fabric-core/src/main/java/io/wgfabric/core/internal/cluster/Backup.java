@@ -7,6 +7,8 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.core.internal.cluster.format1.Format1Converter;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.FeatureLevels;
@@ -87,6 +89,11 @@ public final class Backup {
         this.format = format;
         this.plaintext = plaintext;
         this.sealed = sealed;
+    }
+
+    /** Creates a backup that is encrypted with the key that protects the cluster's secrets. */
+    public static byte[] seal(FabricState state, ClusterKeyring keyring, Instant now) {
+        return seal(state, keyring.sealer(new ReplicatedStateView(state)), now);
     }
 
     /** Encodes and encrypts the cluster state as a backup file. Throws {@link BackupException} if it is too large. */

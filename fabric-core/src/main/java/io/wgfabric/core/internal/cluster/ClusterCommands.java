@@ -64,6 +64,11 @@ public final class ClusterCommands {
             Objects.requireNonNull(publicKeys);
             Objects.requireNonNull(admin);
         }
+
+        @Override
+        public boolean startsEpoch() {
+            return true;
+        }
     }
 
     /**

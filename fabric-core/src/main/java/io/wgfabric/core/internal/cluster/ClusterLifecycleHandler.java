@@ -24,19 +24,14 @@ import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.identity.UserHandler;
 import io.wgfabric.core.internal.ipam.AddressAllocationHandler;
-import io.wgfabric.core.internal.ipam.AddressAllocator;
-import io.wgfabric.core.internal.ipam.AddressAllocator.AddressHold;
-import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
-import io.wgfabric.core.internal.keys.KeyRotationHandler;
-import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
-import io.wgfabric.core.internal.mesh.PresharedKeyHandler;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
 import io.wgfabric.core.internal.nodes.NodeQuarantineHandler;
-import io.wgfabric.core.internal.nodes.TombstoneTable;
-import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
+import io.wgfabric.core.internal.state.AddressAllocator;
+import io.wgfabric.core.internal.state.AddressAllocator.AddressHold;
+import io.wgfabric.core.internal.state.AddressAllocator.AddressPool;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.state.TombstoneTable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,7 +41,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.pcollections.TreePMap;
 
-/** Handles cluster bootstrap, disaster recovery and the correction of the cluster time. */
+/** Handles cluster bootstrap and the correction of the cluster time. */
 public final class ClusterLifecycleHandler {
     private static final long FIRST_EPOCH = 1;
 
@@ -71,48 +66,6 @@ public final class ClusterLifecycleHandler {
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
         return accepted(command.cluster(), MessageCode.CLUSTER_CREATED, command.pools());
-    }
-
-    public static CommandHandlerResult recover(StateTransaction tx, RecoverCluster command) {
-        Cluster cluster = tx.requireCluster();
-        if (command.epoch() <= cluster.epoch() || command.epoch() > cluster.epoch() + ClusterLimits.MAX_EPOCH_STEP) {
-            return rejected(
-                    command.survivor(),
-                    ProblemType.INVALID,
-                    MessageCode.RECOVERY_EPOCH_INVALID,
-                    cluster.epoch(),
-                    command.epoch(),
-                    ClusterLimits.MAX_EPOCH_STEP);
-        }
-        if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
-            return NodeCommandHandler.reasonTooLong(command.survivor());
-        }
-        Node survivor = tx.nodes().get(command.survivor());
-        if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
-            return rejected(
-                    survivor.id(),
-                    ProblemType.NODE_WRONG_STATE,
-                    MessageCode.RECOVERY_NEEDS_ACTIVE_MANAGER,
-                    survivor.name());
-        }
-        List<String> removedManagers = new ArrayList<>();
-        for (Node node : tx.nodes().values()) {
-            if (node.isManager() && !node.id().equals(command.survivor())) {
-                tx.removeNode(node, MessageCode.REMOVED_BY_RECOVERY.with(command.reason()));
-                removedManagers.add(node.name() + " (" + node.id() + ")");
-            }
-        }
-        // Only now, so that no route moves to a manager that is removed too.
-        tx.original.managers().stream()
-                .filter(manager -> !manager.id().equals(command.survivor()))
-                .forEach(manager -> SubnetRoutingHandler.failOverRoutes(tx, manager));
-        KeyRotationHandler.resumeWaiting(tx);
-        PresharedKeyHandler.deleteUnusedSecrets(tx);
-        UserHandler.startGracePeriod(tx);
-        tx.cluster = cluster.withEpoch(command.epoch());
-        tx.events.add(new Event.ClusterRecovered(command.epoch()));
-        Object removed = removedManagers.isEmpty() ? MessageCode.NONE : String.join(", ", removedManagers);
-        return accepted(command.survivor(), MessageCode.CLUSTER_RECOVERED, command.epoch(), removed, command.reason());
     }
 
     /** Resets the state machine's clock, which a faulty system clock has moved into the future. Scans the whole state. */

@@ -16,4 +16,9 @@ public interface Command {
     default int requiredFeatureLevel() {
         return 1;
     }
+
+    /** Returns whether this is the first command of an epoch, which the only voter submits. */
+    default boolean startsEpoch() {
+        return false;
+    }
 }

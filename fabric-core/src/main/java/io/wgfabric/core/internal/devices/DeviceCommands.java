@@ -12,7 +12,6 @@ import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
 import java.time.Duration;
@@ -33,7 +32,7 @@ public final class DeviceCommands {
                     AddDevice.class,
                     c -> new PermissionRequirement(c.device().id(), null, true, true),
                     DeviceHandler::add),
-            define("renew-device/1", RenewDevice.class, c -> operators(c.device()), NodeCommandHandler::renewDevice),
+            define("renew-device/1", RenewDevice.class, c -> operators(c.device()), DeviceHandler::renew),
             define(
                     "import-server/1",
                     ImportServer.class,

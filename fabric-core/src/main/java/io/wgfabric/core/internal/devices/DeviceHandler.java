@@ -27,23 +27,30 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
 import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
+import io.wgfabric.core.internal.devices.DeviceCommands.RenewDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
+import io.wgfabric.core.internal.gateways.GatewayAssigner;
+import io.wgfabric.core.internal.gateways.GatewaySet;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.identity.UserHandler;
 import io.wgfabric.core.internal.ipam.AddressAllocationHandler;
 import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.nodes.JoinHandler;
-import io.wgfabric.core.internal.nodes.NameGuard;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.FabricState;
+import io.wgfabric.core.internal.state.Rejections;
+import io.wgfabric.core.internal.state.SecretNames;
 import io.wgfabric.core.internal.state.StateTransaction;
 import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -55,18 +62,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands for agentless WireGuard clients (devices) and the gateway nodes that serve them. */
 public final class DeviceHandler {
-    /** The name of the secret that stores the WireGuard private key for serving agentless clients. */
-    public static final String GATEWAY_KEY_NAME = "gateway-key";
-
     private static final String SUBJECT = "gateways";
     private static final int MAX_SEALED_BYTES = 128;
 
     private DeviceHandler() {}
-
-    /** Returns the name of the cluster secret that holds a device's pre-shared key. */
-    public static String pskSecretName(NodeId device) {
-        return "device-key-" + device;
-    }
 
     static CommandHandlerResult setGateways(StateTransaction tx, SetGateways command) {
         Message error = validate(tx, command);
@@ -74,45 +73,14 @@ public final class DeviceHandler {
             return rejected(SUBJECT, ProblemType.INVALID, error);
         }
         CommandHandlerResult rejection =
-                storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealingGeneration());
+                storeSecret(tx, SecretNames.GATEWAY_KEY, command.secret(), command.sealingGeneration());
         rejection = rejection == null ? applyGatewaySettings(tx, command.settings()) : rejection;
         if (rejection != null) {
             return rejection;
         }
-        assignGateways(tx, command.nodes());
+        GatewayAssigner.assign(tx, command.nodes());
         GatewaySettings settings = command.settings();
         return accepted(SUBJECT, MessageCode.GATEWAYS_SET, command.nodes(), settings.endpoint(), settings.key());
-    }
-
-    private static void assignGateways(StateTransaction tx, List<NodeId> gateways) {
-        for (Node node : tx.nodes().values()) {
-            boolean isGateway = gateways.contains(node.id());
-            if (isGateway || node.id().equals(node.routing().gateway())) {
-                tx.updateNode(node.withRouting(node.routing().withGateway(isGateway ? node.id() : null)));
-            }
-        }
-    }
-
-    /**
-     * Drops the gateways' address in a removed pool. With their last address, they also give up their key and port,
-     * which may belong to an imported server that is running again.
-     */
-    public static void dropGatewayAddress(StateTransaction tx, Prefix pool) {
-        GatewaySettings current = gatewaySettings(tx);
-        if (current == null) {
-            return;
-        }
-        List<Address> remaining = current.addresses().stream()
-                .filter(address -> !pool.contains(address))
-                .toList();
-        if (remaining.isEmpty()) {
-            tx.cluster = tx.requireCluster().withGateways(null);
-            tx.secrets = tx.secrets.minus(GATEWAY_KEY_NAME);
-            assignGateways(tx, List.of());
-        } else {
-            tx.cluster = tx.requireCluster()
-                    .withGateways(new GatewaySettings(current.key(), current.host(), current.port(), remaining));
-        }
     }
 
     private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
@@ -248,7 +216,8 @@ public final class DeviceHandler {
                         () -> command.ipv4Only() ? validateIpv4Only(tx, device) : null,
                         () -> NameGuard.validateClaim(tx, id, name, origin, token),
                         () -> JoinHandler.validate(tx, id, name, keys),
-                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealingGeneration()),
+                        () -> storeSecret(
+                                tx, SecretNames.devicePsk(id), device.presharedKey(), command.sealingGeneration()),
                         () -> addresses.isEmpty()
                                 ? JoinHandler.allocateAddresses(
                                         tx, id, name, token, command.ipv4Only(), List.of(), addresses)
@@ -316,7 +285,7 @@ public final class DeviceHandler {
                     ClusterLimits.MAX_DEVICES);
         }
         Message error = validateTtl(device.ttl());
-        error = error == null ? TokenHandler.validate(device.tags()) : error;
+        error = error == null ? ArgumentValidator.validateTags(device.tags()) : error;
         return error == null ? null : rejected(device.id(), ProblemType.INVALID, error);
     }
 
@@ -330,7 +299,33 @@ public final class DeviceHandler {
                 : rejected(device.id(), ProblemType.INVALID, MessageCode.DEVICE_ROUTE_NEEDS_IPV6);
     }
 
-    public static @Nullable Message validateTtl(@Nullable Duration ttl) {
+    static CommandHandlerResult renew(StateTransaction tx, RenewDevice command) {
+        Node device = tx.nodes().get(command.device());
+        if (device == null) {
+            return Rejections.nodeNotFound(command.device());
+        }
+        if (!device.isDevice()) {
+            return rejected(device.id(), ProblemType.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
+        }
+        if (device.owner() != null && device.owner().expires() != null) {
+            return rejected(
+                    device.id(), ProblemType.INVALID, MessageCode.DEVICE_HAS_SIGN_IN, device.name(), device.name());
+        }
+        Instant previous = device.expires();
+        if (previous != null && !previous.isAfter(tx.time)) {
+            // The leader may already have submitted the removal.
+            return rejected(device.id(), ProblemType.NODE_WRONG_STATE, MessageCode.DEVICE_EXPIRED, device.name());
+        }
+        Message error = validateTtl(command.ttl());
+        if (error != null) {
+            return rejected(device.id(), ProblemType.INVALID, error);
+        }
+        Instant expires = command.ttl() == null ? null : tx.time.plus(command.ttl());
+        tx.updateNode(device.withExpiry(expires));
+        return accepted(device.id());
+    }
+
+    private static @Nullable Message validateTtl(@Nullable Duration ttl) {
         return ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(ClusterLimits.MAX_DEVICE_TTL) > 0)
                 ? MessageCode.DEVICE_TTL_INVALID.with(ClusterLimits.MAX_DEVICE_TTL.toDays())
                 : null;

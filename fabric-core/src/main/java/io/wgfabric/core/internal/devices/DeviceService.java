@@ -39,6 +39,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.state.SecretNames;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -165,7 +166,7 @@ public final class DeviceService {
                 Objects.requireNonNullElse(spec.routes(), List.of()),
                 Boolean.TRUE.equals(spec.sameSite()),
                 spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
-                seal(view, DeviceHandler.pskSecretName(id), presharedKey),
+                seal(view, SecretNames.devicePsk(id), presharedKey),
                 null);
         int generation = view.sealingKeyState().generation();
         Command command = new AddDevice(token, device, generation, ipv4Only);
@@ -242,7 +243,7 @@ public final class DeviceService {
                 device.addresses(),
                 cluster.dns().domain(),
                 Objects.requireNonNull(cluster.gateways()),
-                unseal(view, DeviceHandler.pskSecretName(id)),
+                unseal(view, SecretNames.devicePsk(id)),
                 routes.allowedIps(),
                 routes.warnings(),
                 ipv4Only);
@@ -337,10 +338,7 @@ public final class DeviceService {
                 mergeSettings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses()),
                 nodes.stream().map(Node::id).toList(),
                 view.sealingKeyState().generation(),
-                sealer(view)
-                        .seal(
-                                DeviceHandler.GATEWAY_KEY_NAME,
-                                server.privateKey().toArray()),
+                sealer(view).seal(SecretNames.GATEWAY_KEY, server.privateKey().toArray()),
                 server.pools().stream()
                         .filter(pool -> pools.stream().noneMatch(other -> other.contains(pool)))
                         .toList(),
@@ -362,13 +360,13 @@ public final class DeviceService {
         return before.equals(new DeviceTunnelOptions(endpoint, after.keepaliveSeconds(), after.mtu()))
                 && (peer.addresses().isEmpty() || Set.copyOf(peer.addresses()).equals(Set.copyOf(device.addresses())))
                 && Set.copyOf(peer.routes()).equals(Set.copyOf(device.routing().approved()))
-                && Objects.equals(peer.presharedKey(), unseal(view, DeviceHandler.pskSecretName(device.id())));
+                && Objects.equals(peer.presharedKey(), unseal(view, SecretNames.devicePsk(device.id())));
     }
 
     private DeviceSpec toDevice(FabricStateView view, RequestId request, ImportedPeer peer) {
         NodeId id = DeterministicIdGenerator.node(
                 keyring.cluster(), peer.publicKey().toString(), request);
-        Bytes psk = seal(view, DeviceHandler.pskSecretName(id), peer.presharedKey());
+        Bytes psk = seal(view, SecretNames.devicePsk(id), peer.presharedKey());
         // The subnets of one server may be nested in each other, but must not overlap those of the cluster's routers.
         boolean sameSite = view.routers().stream()
                 .filter(router -> !router.isDevice())
@@ -418,7 +416,7 @@ public final class DeviceService {
                 mergeSettings(view, spec, nodes, key, List.of()),
                 nodes.stream().map(Node::id).toList(),
                 view.sealingKeyState().generation(),
-                retainedKey == null ? seal(view, DeviceHandler.GATEWAY_KEY_NAME, generatedKey) : null,
+                retainedKey == null ? seal(view, SecretNames.GATEWAY_KEY, generatedKey) : null,
                 Boolean.TRUE.equals(spec.force()));
     }
 
@@ -492,13 +490,13 @@ public final class DeviceService {
         return view.node(gateway)
                 .filter(node -> node.isActive() && node.isGateway())
                 .map(node -> new GatewayKeys(
-                        Objects.requireNonNull(unseal(view, DeviceHandler.GATEWAY_KEY_NAME)),
+                        Objects.requireNonNull(unseal(view, SecretNames.GATEWAY_KEY)),
                         Objects.requireNonNull(gatewaySettings(view)).port(),
                         view.nodes().stream()
                                 .filter(Node::isDevice)
                                 .map(device -> new DeviceKey(
                                         device.id(),
-                                        unseal(view, DeviceHandler.pskSecretName(device.id())),
+                                        unseal(view, SecretNames.devicePsk(device.id())),
                                         device.routing().tunnel()))
                                 .toList()));
     }

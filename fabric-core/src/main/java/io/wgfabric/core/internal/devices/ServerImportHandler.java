@@ -16,8 +16,7 @@ import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
 import io.wgfabric.core.internal.ipam.AddressAllocationHandler;
-import io.wgfabric.core.internal.nodes.NameGuard;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
@@ -126,7 +125,7 @@ final class ServerImportHandler {
         String stem = text.substring(0, Math.min(text.length(), MAX_NAME_STEM_LENGTH));
         return IntStream.rangeClosed(1, MAX_NAME_SUFFIX)
                 .mapToObj(suffix -> suffix == 1 ? device.name() : new NodeName(stem + "-" + suffix))
-                .filter(name -> NodeCommandHandler.validateName(tx, device.id(), name) == null
+                .filter(name -> NameGuard.validateName(tx, device.id(), name) == null
                         && NameGuard.validateClaim(tx, device.id(), name, Node.NameOrigin.NODE, null) == null)
                 .findFirst()
                 .orElse(device.name());

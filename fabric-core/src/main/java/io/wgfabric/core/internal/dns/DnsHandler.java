@@ -16,7 +16,7 @@ import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
-import io.wgfabric.core.internal.nodes.NameGuard;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
 import java.util.ArrayList;
@@ -141,11 +141,5 @@ public final class DnsHandler {
         return DnsSettings.reservedDomainError(domain)
                 .map(error -> rejected(SUBJECT, ProblemType.INVALID, error))
                 .orElse(null);
-    }
-
-    /** Returns whether a custom DNS record has this name. If so, no node can take the name. */
-    public static boolean hasRecord(StateTransaction tx, NodeName name) {
-        return tx.cluster != null
-                && tx.cluster.dns().records().stream().map(DnsRecord::name).anyMatch(DnsName.of(name)::equals);
     }
 }

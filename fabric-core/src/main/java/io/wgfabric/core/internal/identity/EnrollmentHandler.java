@@ -18,9 +18,9 @@ import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ public final class EnrollmentHandler {
         List<StoredJoinRule> previous = tx.access.joinRules();
         List<StoredJoinRule> rules = new ArrayList<>();
         for (JoinRule rule : command.rules()) {
-            Message error = TokenHandler.validate(rule.tags());
+            Message error = ArgumentValidator.validateTags(rule.tags());
             if (error != null) {
                 return rejected(SUBJECT, ProblemType.INVALID, error);
             }
@@ -60,7 +60,7 @@ public final class EnrollmentHandler {
                 .filter(stored -> !rules.contains(stored))
                 .flatMap(stored -> tokensOf(tx, creatorOf(stored.rule())))
                 .filter(token -> token.isUsableAt(tx.time))
-                .forEach(token -> TokenHandler.markRevoked(tx, token));
+                .forEach(tx::revokeToken);
         tx.access = tx.access.withJoinRules(rules);
         tx.events.add(new Event.JoinRulesSet());
         return accepted(SUBJECT);

@@ -16,7 +16,6 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.RequestExecutor;
-import io.wgfabric.core.internal.tokens.TokenIssuer;
 import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +78,6 @@ public final class EnrollmentService {
                 .filter(Token::isExchanged)
                 .orElseThrow(() -> RequestExecutor.rejection(
                         ProblemType.TOKEN_EXPIRED, "this enrollment has expired; start again"));
-        return TokenIssuer.sign(keyring, view, token);
+        return keyring.signToken(view, token);
     }
 }

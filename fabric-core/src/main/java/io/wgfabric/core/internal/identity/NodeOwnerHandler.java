@@ -17,11 +17,11 @@ import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeExpiry;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeOwner;
-import io.wgfabric.core.internal.nodes.NameGuard;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
+import io.wgfabric.core.internal.membership.NodeLifecycle;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tenants.TenantHandler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -79,7 +79,7 @@ public final class NodeOwnerHandler {
             tx.updateNode(updated);
         }
         if (node.isActive() && !updated.isActive()) {
-            NodeCommandHandler.handOver(tx, node);
+            NodeLifecycle.handOver(tx, node);
         }
     }
 
@@ -140,7 +140,7 @@ public final class NodeOwnerHandler {
         Node node = tx.nodes().get(command.node());
         User user = tx.access.users().get(tx.actor.id());
         if (node == null || user == null || !node.isOwnedBy(user.id())) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         Message problem = user.accessProblem(tx.provider());
         if (problem != null) {
@@ -154,7 +154,7 @@ public final class NodeOwnerHandler {
 
     static CommandHandlerResult expireSignIn(StateTransaction tx, ExpireSignIn command) {
         if (!tx.nodes().containsKey(command.node())) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         updateAccess(tx, command.node());
         Node node = Objects.requireNonNull(tx.nodes().get(command.node()));
@@ -166,7 +166,7 @@ public final class NodeOwnerHandler {
     static CommandHandlerResult setExpiry(StateTransaction tx, SetNodeExpiry command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         NodeOwner owner = node.owner();
         if (owner == null || owner.expires() == null) {
@@ -191,13 +191,13 @@ public final class NodeOwnerHandler {
     static CommandHandlerResult setOwner(StateTransaction tx, SetNodeOwner command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (node.isManager()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.OWNER_OF_MANAGER, node.name());
         }
         if (node.tenant() != null) {
-            return TenantHandler.unsupported(node.id());
+            return Rejections.unsupportedForTenant(node.id());
         }
         Node unowned = node.withOwner(null);
         tx.updateNode(

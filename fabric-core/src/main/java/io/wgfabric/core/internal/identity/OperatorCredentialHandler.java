@@ -3,10 +3,8 @@ package io.wgfabric.core.internal.identity;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Provenance;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
@@ -20,9 +18,9 @@ import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProviderWithSecret;
 import io.wgfabric.core.internal.keys.SealingKeyHandler;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -83,19 +81,12 @@ public final class OperatorCredentialHandler {
         if (tags != null && (tags.isEmpty() || command.operator().role() != OperatorRole.OPERATOR)) {
             return MessageCode.CREDENTIAL_TAGS_INVALID.with();
         }
-        Message error = tags == null ? null : TokenHandler.validate(tags);
-        return error != null ? error : TokenHandler.validateGrant(command.ttl(), command.description());
-    }
-
-    /** Returns the credential with which the current command was submitted, if any. */
-    public static @Nullable Operator ofActor(StateTransaction tx) {
-        return tx.actor.kind() == Actor.Kind.OPERATOR && OperatorId.isValid(tx.actor.id())
-                ? tx.operators.get(new OperatorId(tx.actor.id()))
-                : null;
+        Message error = tags == null ? null : ArgumentValidator.validateTags(tags);
+        return error != null ? error : ArgumentValidator.validateGrant(command.ttl(), command.description());
     }
 
     public static void recordUseByActor(StateTransaction tx) {
-        setLastUsed(tx, ofActor(tx), tx.time);
+        setLastUsed(tx, tx.actorCredential(), tx.time);
     }
 
     static CommandHandlerResult recordUse(StateTransaction tx, RecordCredentialUse command) {

@@ -35,12 +35,12 @@ import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
 import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
 import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
 import io.wgfabric.core.internal.keys.SealingKeyHandler;
-import io.wgfabric.core.internal.nodes.NameGuard;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
-import io.wgfabric.core.internal.nodes.NodeQuarantineHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
+import io.wgfabric.core.internal.membership.NodeLifecycle;
+import io.wgfabric.core.internal.state.AccessTable;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -121,7 +121,7 @@ public final class UserHandler {
     /** Describes the current actor as a creator. */
     public static Provenance provenanceOfActor(StateTransaction tx, @Nullable String description) {
         Actor actor = tx.actor;
-        Operator operator = OperatorCredentialHandler.ofActor(tx);
+        Operator operator = tx.actorCredential();
         if (operator != null) {
             // Its creator has seen the credential's secret, so naming another owner does not end the creator's part.
             Provenance origin = Objects.requireNonNull(operator.provenance());
@@ -171,7 +171,7 @@ public final class UserHandler {
     }
 
     static CommandHandlerResult suspend(StateTransaction tx, SuspendUser command) {
-        Message error = TokenHandler.validateGrant(null, command.reason());
+        Message error = ArgumentValidator.validateGrant(null, command.reason());
         if (error != null) {
             return rejected(command.user(), ProblemType.INVALID, error);
         }
@@ -233,19 +233,18 @@ public final class UserHandler {
             case NODE -> {
                 Node node = Objects.requireNonNull(tx.nodes().get(new NodeId(item.id())));
                 if (item.owned()) {
-                    NodeCommandHandler.delete(tx, node, MessageCode.OWNER_REMOVED.with(user.name()));
+                    NodeLifecycle.delete(tx, node, MessageCode.OWNER_REMOVED.with(user.name()));
                 } else {
-                    NodeQuarantineHandler.applyQuarantine(
-                            tx, node, MessageCode.CREATOR_REMOVED.with(user.name()), null);
+                    NodeLifecycle.quarantine(tx, node, MessageCode.CREATOR_REMOVED.with(user.name()), null);
                 }
             }
-            case TOKEN -> TokenHandler.markRevoked(tx, Objects.requireNonNull(tx.tokens.get(new TokenId(item.id()))));
+            case TOKEN -> tx.revokeToken(Objects.requireNonNull(tx.tokens.get(new TokenId(item.id()))));
             case CREDENTIAL -> tx.revokeOperator(new OperatorId(item.id()));
             case JOIN_RULE ->
                 tx.access = tx.access.withJoinRules(tx.access.joinRules().stream()
                         .filter(stored -> !stored.rule().name().equals(item.id()))
                         .toList());
-            case TAG -> NodeCommandHandler.removeTag(tx, new NodeId(item.id()), item.name());
+            case TAG -> NodeLifecycle.removeTag(tx, new NodeId(item.id()), item.name());
         }
     }
 

@@ -18,17 +18,18 @@ import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.devices.DeviceHandler;
-import io.wgfabric.core.internal.ipam.AddressAllocator.AddressPool;
+import io.wgfabric.core.internal.gateways.GatewayAssigner;
 import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
 import io.wgfabric.core.internal.ipam.IpamCommands.ReleaseAddress;
 import io.wgfabric.core.internal.ipam.IpamCommands.RemovePool;
 import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
-import io.wgfabric.core.internal.nodes.NameGuard;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
+import io.wgfabric.core.internal.state.AddressAllocator;
+import io.wgfabric.core.internal.state.AddressAllocator.AddressPool;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tenants.TenantHandler;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -111,7 +112,7 @@ public final class AddressAllocationHandler {
                 tx.updateNode(node.withRouting(node.routing().withAdvertised(advertised)));
             }
         }
-        DeviceHandler.dropGatewayAddress(tx, pool);
+        GatewayAssigner.dropAddress(tx, pool);
         return accepted(pool, MessageCode.POOL_REMOVED, remaining);
     }
 
@@ -194,7 +195,7 @@ public final class AddressAllocationHandler {
         }
         String tenant = name.tenant();
         if (tenant != null && !tx.tenants.containsKey(tenant)) {
-            return TenantHandler.notFound(address, tenant);
+            return Rejections.tenantNotFound(address, tenant);
         }
         NodeName owner = allocator.reserved().get(address);
         if (owner != null && !owner.equals(name)) {

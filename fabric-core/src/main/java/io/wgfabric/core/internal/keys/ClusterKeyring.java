@@ -2,23 +2,20 @@ package io.wgfabric.core.internal.keys;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
-import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.cluster.Backup;
-import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
-import io.wgfabric.core.internal.identity.IdentityProviderStore;
-import io.wgfabric.core.internal.replica.OfflineStateLoader;
-import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.protocol.internal.SigningKeyNames;
 import io.wgfabric.protocol.internal.crypto.CaPin;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -27,17 +24,13 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -47,9 +40,6 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class ClusterKeyring {
-    private static final String CA_KEY = SigningKeyNames.keyName(SigningKeyType.CA, 1);
-    private static final String TOKEN_KEY = SigningKeyNames.keyName(SigningKeyType.TOKEN, 1);
-    private static final String NETMAP_KEY = SigningKeyNames.keyName(SigningKeyType.NETMAP, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
     private record DecryptedSigningKeys(
@@ -84,40 +74,6 @@ public final class ClusterKeyring {
                 .id();
         trust = loadTrust(view);
         unsealed = unsealKeys(cluster, trust, nodeCertLifetime, view, sealer);
-    }
-
-    /** Creates the bootstrap command for a new cluster, with newly generated keys. */
-    public static BootstrapCluster bootstrap(
-            ClusterId cluster, List<Prefix> pools, SecretCipher sealer, Operator admin, Instant now) {
-        KeyPair caPair = KeyPairs.generateP256();
-        KeyPair tokenPair = KeyPairs.generateEd25519();
-        KeyPair netmapPair = KeyPairs.generateEd25519();
-        CertificateAuthority ca = CertificateAuthority.create(cluster, caPair, now);
-        X509Certificate signer = ca.issueNetmapSigner(cluster, 1, netmapPair.getPublic(), now);
-        TreeMap<String, Bytes> secrets = new TreeMap<>();
-        seal(secrets, sealer, CA_KEY, caPair);
-        seal(secrets, sealer, TOKEN_KEY, tokenPair);
-        seal(secrets, sealer, NETMAP_KEY, netmapPair);
-        secrets.put(
-                IdentityProviderStore.REFRESH_TOKEN_KEY,
-                sealer.seal(IdentityProviderStore.REFRESH_TOKEN_KEY, SecretCipher.generateKey()));
-        TreeMap<String, Bytes> publicKeys = new TreeMap<>();
-        publicKeys.put(TOKEN_KEY, Bytes.of(tokenPair.getPublic().getEncoded()));
-        publicKeys.put(NETMAP_KEY, Certificates.encode(signer));
-        return new BootstrapCluster(
-                cluster,
-                FeatureLevels.LATEST,
-                pools,
-                Certificates.encode(ca.certificate()),
-                secrets,
-                publicKeys,
-                admin);
-    }
-
-    private static void seal(Map<String, Bytes> secrets, SecretCipher sealer, String name, KeyPair pair) {
-        byte[] encoded = pair.getPrivate().getEncoded();
-        secrets.put(name, sealer.seal(name, encoded));
-        Arrays.fill(encoded, (byte) 0);
     }
 
     /** Decrypts the cluster's private keys. Throws {@link CryptoException} if the key is wrong or there are none. */
@@ -242,17 +198,32 @@ public final class ClusterKeyring {
         return currentKeys().tokens();
     }
 
+    /** Returns the signed text of a join token, which names the active managers. */
+    public String signToken(FabricStateView view, Token token) {
+        List<String> managers = view.managers().stream()
+                .filter(Node::isActive)
+                .map(Node::services)
+                .filter(Objects::nonNull)
+                .map(ManagerEndpoints::api)
+                .toList();
+        return tokens().sign(new JoinToken(
+                cluster(),
+                token.id(),
+                token.role(),
+                token.notBefore(),
+                token.expires(),
+                pin(),
+                managers,
+                view.cluster().map(Cluster::pools).orElse(List.of()),
+                token.ephemeral()));
+    }
+
     public NetmapSigner signer() {
         return currentKeys().signer();
     }
 
     public SecretCipher sealer(FabricStateView view) {
         return sealers.apply(view);
-    }
-
-    /** Creates an encrypted backup of the cluster state. It uses the key that protects the cluster's secrets. */
-    public byte[] backup(FabricState state, Instant now) {
-        return Backup.seal(state, sealers.apply(OfflineStateLoader.viewOf(state)), now);
     }
 
     /** Returns the text of the {@link ClusterPin}. */

@@ -13,7 +13,6 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.api.nodes.ManagerEndpoints;
-import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.protocol.internal.SigningKeyNames;
@@ -97,7 +96,7 @@ public final class KeyCommands {
      * @param generation the newest generation plus one
      * @param sealingGeneration the generation of the sealing key that encrypts {@code secret}
      * @param secret the sealed private key
-     * @param publicKey the public key, as in {@link BootstrapCluster#publicKeys}; for a CA, its certificate
+     * @param publicKey the public key, as in {@code BootstrapCluster.publicKeys}; for a CA, its certificate
      * @param crossCertificate for a CA only: the new CA key, cross-signed by the previous CA
      * @param signerCertificate for a CA only: the certificate that the new CA issued for the netmap signing key
      * @param signerGeneration the generation of that netmap signing key; 0 for none

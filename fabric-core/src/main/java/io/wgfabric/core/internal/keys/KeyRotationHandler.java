@@ -14,8 +14,8 @@ import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.mesh.PresharedKeyHandler;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
 import java.time.Instant;
 import java.util.Objects;
@@ -36,7 +36,7 @@ public final class KeyRotationHandler {
     static CommandHandlerResult rotate(StateTransaction tx, RotateNodeKey command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.ROTATION_OF_DEVICE, node.name());
@@ -63,7 +63,7 @@ public final class KeyRotationHandler {
     static CommandHandlerResult publish(StateTransaction tx, PublishKey command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         KeyRotationPhase expectedPhase =
                 command.slot() == InterfaceSlot.SPARE ? KeyRotationPhase.REKEY_SPARE : KeyRotationPhase.REKEY_MAIN;
@@ -89,7 +89,7 @@ public final class KeyRotationHandler {
     static CommandHandlerResult advance(StateTransaction tx, AdvanceRotation command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         KeyRotation rotation = node.rotation();
         if (rotation == null || rotation.phase() != command.from()) {

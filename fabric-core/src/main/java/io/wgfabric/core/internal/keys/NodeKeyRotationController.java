@@ -1,8 +1,5 @@
 package io.wgfabric.core.internal.keys;
 
-import static io.wgfabric.core.internal.managers.LeaderControlLoop.DRAIN_DELAY;
-import static io.wgfabric.core.internal.managers.LeaderControlLoop.PHASE_TIMEOUT;
-
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -31,6 +28,12 @@ import org.jspecify.annotations.Nullable;
  * other nodes have applied its current phase.
  */
 public final class NodeKeyRotationController {
+    /** How long a key rotation waits for in-flight packets. The wait starts once all nodes have applied a phase. */
+    public static final Duration DRAIN_DELAY = Duration.ofMillis(500);
+
+    /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
+    public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
+
     /**
      * The silence after which a rotation stops waiting for a node. Its tunnels may still work until the old key is
      * removed.

@@ -9,14 +9,16 @@ import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
 import io.wgfabric.protocol.internal.SigningKeyNames;
+import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -122,7 +124,7 @@ public final class SigningKeyHandler {
         }
         // Tokens also pin the CA, so those created before the new CA was activated refer to the one being retired.
         int revokedCount =
-                command.key() == SigningKeyType.NETMAP ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
+                command.key() == SigningKeyType.NETMAP ? 0 : revokeTokensCreatedUpTo(tx, generations.since());
         Message detail = revokedCount == 0
                 ? MessageCode.SIGNING_KEY_RETIRED.with()
                 : MessageCode.SIGNING_KEY_RETIRED_WITH_TOKENS.with(revokedCount);
@@ -171,5 +173,17 @@ public final class SigningKeyHandler {
 
     private static boolean hasValidLength(@Nullable Bytes value) {
         return value != null && value.length() > 0 && value.length() <= MAX_BYTES;
+    }
+
+    /**
+     * Revokes all still usable tokens created at or before the given time, and returns their number. Retiring the
+     * signing key is not enough, because a lagging manager may briefly still trust it.
+     */
+    private static int revokeTokensCreatedUpTo(StateTransaction tx, Instant time) {
+        List<Token> affected = tx.tokens.values().stream()
+                .filter(token -> !token.created().isAfter(time) && token.isUsableAt(tx.time))
+                .toList();
+        affected.forEach(tx::revokeToken);
+        return affected.size();
     }
 }

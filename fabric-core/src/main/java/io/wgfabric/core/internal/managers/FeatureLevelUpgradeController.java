@@ -12,15 +12,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Enables new commands (raises the cluster's feature level) once all managers support them. */
-final class FeatureLevelUpgradeController {
+public final class FeatureLevelUpgradeController {
     private final CommandSubmitter submitter;
     private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
 
-    FeatureLevelUpgradeController(CommandSubmitter submitter) {
+    public FeatureLevelUpgradeController(CommandSubmitter submitter) {
         this.submitter = submitter;
     }
 
-    void reconcile(FabricStateView view) {
+    public void reconcile(FabricStateView view) {
         int level = view.cluster().map(Cluster::featureLevel).orElse(Integer.MAX_VALUE);
         OptionalInt supported = view.managers().stream()
                 .map(Node::services)

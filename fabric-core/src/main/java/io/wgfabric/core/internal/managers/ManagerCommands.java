@@ -5,7 +5,6 @@ import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequir
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.identity.OperatorRole;
-import io.wgfabric.core.internal.cluster.ClusterLifecycleHandler;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
@@ -25,7 +24,7 @@ public final class ManagerCommands {
                     RecoverCluster.class,
                     c -> new PermissionRequirement(
                             c.survivor(), null, false, false, OperatorRole.OPERATOR, false, true),
-                    ClusterLifecycleHandler::recover));
+                    RecoveryHandler::recover));
 
     private ManagerCommands() {}
 
@@ -47,6 +46,11 @@ public final class ManagerCommands {
         public RecoverCluster {
             Objects.requireNonNull(survivor);
             Objects.requireNonNull(reason);
+        }
+
+        @Override
+        public boolean startsEpoch() {
+            return true;
         }
     }
 }

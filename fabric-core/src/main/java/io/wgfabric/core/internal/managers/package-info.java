@@ -1,4 +1,4 @@
-/** The set of managers: votes, succession, recovery and feature levels. */
+/** The set of managers: votes, recovery and feature levels. */
 @NullMarked
 package io.wgfabric.core.internal.managers;
 

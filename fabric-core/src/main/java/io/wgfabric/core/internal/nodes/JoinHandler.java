@@ -22,11 +22,11 @@ import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
-import io.wgfabric.core.internal.ipam.AddressAllocator;
 import io.wgfabric.core.internal.managers.FeatureLevelUpgradeHandler;
-import io.wgfabric.core.internal.managers.ManagerSuccession;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.mesh.PresharedKeyHandler;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.state.AddressAllocator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
 import io.wgfabric.core.internal.tokens.TokenHandler;
@@ -207,7 +207,7 @@ public final class JoinHandler {
         if (tx.nodes().containsKey(node)) {
             return rejected(node, ProblemType.NODE_EXISTS, MessageCode.NODE_EXISTS);
         }
-        CommandHandlerResult nameRejection = NodeCommandHandler.validateName(tx, node, name);
+        CommandHandlerResult nameRejection = NameGuard.validateName(tx, node, name);
         if (nameRejection != null) {
             return nameRejection;
         }

@@ -2,6 +2,8 @@ package io.wgfabric.core.internal.nodes;
 
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+import static io.wgfabric.core.internal.state.Rejections.nodeNotFound;
+import static io.wgfabric.core.internal.state.Rejections.reasonTooLong;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
@@ -14,14 +16,11 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeState;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.nodes.TagGrant;
-import io.wgfabric.core.internal.devices.DeviceCommands.RenewDevice;
-import io.wgfabric.core.internal.devices.DeviceHandler;
-import io.wgfabric.core.internal.dns.DnsHandler;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.identity.UserHandler;
-import io.wgfabric.core.internal.keys.KeyRotationHandler;
 import io.wgfabric.core.internal.managers.FeatureLevelUpgradeHandler;
-import io.wgfabric.core.internal.mesh.PresharedKeyHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
+import io.wgfabric.core.internal.membership.NodeLifecycle;
 import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ExpireTag;
 import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
@@ -31,30 +30,19 @@ import io.wgfabric.core.internal.nodes.NodeCommands.RenewNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.SetIpv6;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
-import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
-import io.wgfabric.core.internal.services.ServiceHandler;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.PermissionChecker;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
-import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePSet;
 
 /** Handles the commands that change an existing node. They approve, update, remove, renew, rename or tag it. */
 public final class NodeCommandHandler {
     private NodeCommandHandler() {}
-
-    public static CommandHandlerResult nodeNotFound(NodeId node) {
-        return rejected(node, ProblemType.NODE_UNKNOWN, MessageCode.NODE_NOT_FOUND, node);
-    }
 
     /** Approves a pending node, or the name that a node chose for itself. */
     static CommandHandlerResult approve(StateTransaction tx, ApproveNode command) {
@@ -135,25 +123,11 @@ public final class NodeCommandHandler {
         if (!isWithinLimit(command.reason())) {
             return reasonTooLong(node.id());
         }
-        if (isLastActiveManager(tx, node)) {
+        if (NodeLifecycle.isLastActiveManager(tx, node)) {
             return lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_REMOVAL);
         }
-        delete(tx, node, command.reason());
+        NodeLifecycle.delete(tx, node, command.reason());
         return accepted(node.id(), command.reason());
-    }
-
-    public static void delete(StateTransaction tx, Node node, Message reason) {
-        tx.removeNode(node, reason);
-        PresharedKeyHandler.deleteUnusedSecrets(tx);
-        handOver(tx, node);
-    }
-
-    /** Passes on the routes of a node that is no longer active, and its turn to rotate keys. Takes its previous record. */
-    public static void handOver(StateTransaction tx, Node node) {
-        SubnetRoutingHandler.failOverRoutes(tx, node);
-        if (node.rotation() != null) {
-            KeyRotationHandler.resumeWaiting(tx);
-        }
     }
 
     /** Handles an operator's approval to renew a node's expired certificate. Resets the node's status timestamp. */
@@ -180,32 +154,6 @@ public final class NodeCommandHandler {
         return accepted(node.id());
     }
 
-    public static CommandHandlerResult renewDevice(StateTransaction tx, RenewDevice command) {
-        Node device = tx.nodes().get(command.device());
-        if (device == null) {
-            return nodeNotFound(command.device());
-        }
-        if (!device.isDevice()) {
-            return rejected(device.id(), ProblemType.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
-        }
-        if (device.owner() != null && device.owner().expires() != null) {
-            return rejected(
-                    device.id(), ProblemType.INVALID, MessageCode.DEVICE_HAS_SIGN_IN, device.name(), device.name());
-        }
-        Instant previous = device.expires();
-        if (previous != null && !previous.isAfter(tx.time)) {
-            // The leader may already have submitted the removal.
-            return rejected(device.id(), ProblemType.NODE_WRONG_STATE, MessageCode.DEVICE_EXPIRED, device.name());
-        }
-        Message error = DeviceHandler.validateTtl(command.ttl());
-        if (error != null) {
-            return rejected(device.id(), ProblemType.INVALID, error);
-        }
-        Instant expires = command.ttl() == null ? null : tx.time.plus(command.ttl());
-        tx.updateNode(device.withExpiry(expires));
-        return accepted(device.id());
-    }
-
     static CommandHandlerResult rename(StateTransaction tx, RenameNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
@@ -220,7 +168,7 @@ public final class NodeCommandHandler {
         if (name.equals(oldName)) {
             return accepted(node.id(), MessageCode.NODE_NAME_UNCHANGED, name);
         }
-        CommandHandlerResult rejection = validateName(tx, node.id(), name);
+        CommandHandlerResult rejection = NameGuard.validateName(tx, node.id(), name);
         if (rejection != null) {
             return rejection;
         }
@@ -252,48 +200,17 @@ public final class NodeCommandHandler {
         return accepted(node.id());
     }
 
-    public static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
-        if (NodeId.isValid(name.label()) && !name.label().equals(node.text())) {
-            return rejected(node, ProblemType.INVALID, MessageCode.NAME_LOOKS_LIKE_ID, name);
-        }
-        CommandHandlerResult reserved =
-                name.label().equals(node.text()) ? null : NameGuard.validateNotReserved(node, name);
-        if (reserved != null) {
-            return reserved;
-        }
-        if (name.equals(GatewaySettings.RESERVED_NAME)) {
-            return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_RESERVED_FOR_GATEWAYS, name);
-        }
-        if (DnsHandler.hasRecord(tx, name)) {
-            return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
-        }
-        if (ServiceHandler.serviceTags(tx).containsKey(name)) {
-            return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name);
-        }
-        NodeId owner = tx.ownerOf(name);
-        if (owner == null || owner.equals(node)) {
-            return null;
-        }
-        return rejected(node, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name);
-    }
-
     static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
         }
-        Message error = TokenHandler.validate(command.tags());
+        Message error = ArgumentValidator.validateTags(command.tags());
         if (error != null) {
             return rejected(node.id(), ProblemType.INVALID, error);
         }
-        setTags(tx, node, command.tags());
+        NodeLifecycle.setTags(tx, node, command.tags());
         return accepted(node.id());
-    }
-
-    /** A temporary tag that stays keeps its expiry. */
-    private static void setTags(StateTransaction tx, Node node, Set<String> tags) {
-        tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(tags))));
-        tx.access = tx.access.minusGrants(node.id(), tag -> !tags.contains(tag));
     }
 
     static CommandHandlerResult grantTag(StateTransaction tx, GrantTag command) {
@@ -303,8 +220,8 @@ public final class NodeCommandHandler {
         }
         String tag = command.tag();
         Set<String> tags = TreePSet.from(node.tags()).plus(tag);
-        Message error = TokenHandler.validate(tags);
-        error = error == null ? TokenHandler.validateGrant(command.duration(), command.reason()) : error;
+        Message error = ArgumentValidator.validateTags(tags);
+        error = error == null ? ArgumentValidator.validateGrant(command.duration(), command.reason()) : error;
         if (error != null) {
             return rejected(node.id(), ProblemType.INVALID, error);
         }
@@ -313,7 +230,7 @@ public final class NodeCommandHandler {
         }
         var grant = new TagGrant(
                 node.id(), tag, tx.time.plus(command.duration()), UserHandler.provenanceOfActor(tx, command.reason()));
-        setTags(tx, node, tags);
+        NodeLifecycle.setTags(tx, node, tags);
         tx.access = tx.access.minusGrants(node.id(), tag::equals).plusGrant(grant);
         return accepted(
                 node.id(),
@@ -328,7 +245,7 @@ public final class NodeCommandHandler {
             return rejected(command.node(), ProblemType.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
         }
         Node node = Objects.requireNonNull(tx.nodes().get(grant.node()));
-        removeTag(tx, node.id(), grant.tag());
+        NodeLifecycle.removeTag(tx, node.id(), grant.tag());
         Message detail = MessageCode.TAG_GRANT_ENDED.with(
                 grant.tag(),
                 node.name(),
@@ -337,25 +254,8 @@ public final class NodeCommandHandler {
         return accepted(node.id(), UserHandler.withOwner(detail, node.owner()));
     }
 
-    public static void removeTag(StateTransaction tx, NodeId id, String tag) {
-        Node node = tx.nodes().get(id);
-        if (node != null) {
-            setTags(tx, node, TreePSet.from(node.tags()).minus(tag));
-        }
-    }
-
-    static boolean isLastActiveManager(StateTransaction tx, Node node) {
-        Predicate<Node> activeManager = candidate -> candidate.isManager() && candidate.isActive();
-        return activeManager.test(node)
-                && tx.nodes().values().stream().filter(activeManager).count() == 1;
-    }
-
     static CommandHandlerResult lastManagerRejection(NodeId node, MessageCode code) {
         return rejected(node, ProblemType.LAST_MANAGER, code);
-    }
-
-    public static CommandHandlerResult reasonTooLong(NodeId node) {
-        return rejected(node, ProblemType.INVALID, MessageCode.REASON_TOO_LONG, ClusterLimits.MAX_REASON_LENGTH);
     }
 
     /** Measures the stored form of a reason, because its text can differ between the releases that apply one log. */

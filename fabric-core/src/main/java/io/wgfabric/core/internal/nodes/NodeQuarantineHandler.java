@@ -5,22 +5,22 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeState;
-import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
+import io.wgfabric.core.internal.membership.NodeLifecycle;
 import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that quarantine and release nodes. */
 public final class NodeQuarantineHandler {
@@ -32,10 +32,10 @@ public final class NodeQuarantineHandler {
     static CommandHandlerResult quarantine(StateTransaction tx, QuarantineNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
-            return NodeCommandHandler.reasonTooLong(node.id());
+            return Rejections.reasonTooLong(node.id());
         }
         Duration period = command.duration();
         if (period != null
@@ -59,53 +59,21 @@ public final class NodeQuarantineHandler {
                     node.name(),
                     node.status().reason());
         }
-        if (NodeCommandHandler.isLastActiveManager(tx, node)) {
+        if (NodeLifecycle.isLastActiveManager(tx, node)) {
             return NodeCommandHandler.lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_QUARANTINE);
         }
         Instant until = period == null ? null : tx.time.plus(period).truncatedTo(ChronoUnit.MILLIS);
-        applyQuarantine(tx, node, Message.text(command.reason()), until);
+        NodeLifecycle.quarantine(tx, node, Message.text(command.reason()), until);
 
         return until == null
                 ? accepted(node.id(), MessageCode.TEXT, command.reason())
                 : accepted(node.id(), MessageCode.QUARANTINED_UNTIL, command.reason(), until);
     }
 
-    /**
-     * Blocks network access for all nodes that joined with the given token. This quarantine does not expire. Returns
-     * the message for the audit log. Scans all nodes only if this aborts a key rotation.
-     */
-    public static Message quarantineJoinedNodes(StateTransaction tx, Token token) {
-        Message reason = MessageCode.QUARANTINED_WITH_TOKEN.with(token.id());
-        int count = 0;
-        boolean skippedLastManager = false;
-
-        for (NodeId id : token.nodes()) {
-            Node node = tx.nodes().get(id);
-            if (node == null || (node.isQuarantined() && node.status().until() == null)) {
-                continue;
-            }
-            if (NodeCommandHandler.isLastActiveManager(tx, node)) {
-                skippedLastManager = true;
-                continue;
-            }
-
-            applyQuarantine(tx, node, reason, null);
-            count++;
-        }
-
-        return MessageCode.NODES_QUARANTINED.with(
-                count, skippedLastManager ? MessageCode.SUFFIX_LAST_MANAGER_SKIPPED : "");
-    }
-
-    public static void applyQuarantine(StateTransaction tx, Node node, Message reason, @Nullable Instant until) {
-        tx.updateNode(node.withRotation(null).withState(NodeState.QUARANTINED, tx.time, reason, until, tx.actor));
-        NodeCommandHandler.handOver(tx, node);
-    }
-
     static CommandHandlerResult release(StateTransaction tx, ReleaseNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()) {
             MessageCode code =
@@ -125,7 +93,7 @@ public final class NodeQuarantineHandler {
     static CommandHandlerResult expire(StateTransaction tx, EndQuarantine command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())

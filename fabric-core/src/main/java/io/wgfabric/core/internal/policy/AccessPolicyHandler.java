@@ -15,9 +15,8 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.nodes.NameGuard;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
-import io.wgfabric.core.internal.services.ServiceHandler;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
 import java.util.ArrayList;
@@ -87,7 +86,7 @@ final class AccessPolicyHandler {
         if (tx.ownerOf(name) != null) {
             return Optional.of(PolicySelector.of(name)).filter(meant -> !meant.equals(selector));
         }
-        if (selector.kind() == Kind.NODE && ServiceHandler.serviceTags(tx).containsKey(name)) {
+        if (selector.kind() == Kind.NODE && tx.serviceTags().containsKey(name)) {
             return Optional.of(new PolicySelector(Kind.SERVICE, name.label()));
         }
         return Optional.of(name.text())

@@ -8,7 +8,6 @@ import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -17,12 +16,10 @@ import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
-import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
 import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.state.ApplyResult;
 import io.wgfabric.core.internal.state.CommandEnvelope;
-import io.wgfabric.core.internal.state.CommandRegistry;
 import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.core.internal.state.FabricStateMachine;
 import io.wgfabric.core.internal.state.IdempotencyTable;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
@@ -83,6 +80,7 @@ public final class FabricStateReplica implements StateReplica {
     private static final Logger LOGGER = System.getLogger(FabricStateReplica.class.getName());
 
     private final ReplicatedLog log;
+    private final CommandProcessor processor;
     private final ClusterClock clock;
     private final DivergenceDetector divergenceDetector;
     private final ConsistencyGuard consistency;
@@ -105,8 +103,9 @@ public final class FabricStateReplica implements StateReplica {
     private volatile @Nullable Authorizer authorizer;
     private final List<BiConsumer<String, byte[]>> datagramListeners = new CopyOnWriteArrayList<>();
 
-    private FabricStateReplica(ReplicatedLog log, InstantSource clock, int supportedLevel) {
+    private FabricStateReplica(ReplicatedLog log, CommandProcessor processor, InstantSource clock, int supportedLevel) {
         this.log = log;
+        this.processor = processor;
         this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
         this.divergenceDetector = new DivergenceDetector(log::broadcast);
         this.consistency = new ConsistencyGuard(divergenceDetector, this::haltDiverged);
@@ -131,20 +130,16 @@ public final class FabricStateReplica implements StateReplica {
         return thread;
     }
 
-    /** Starts the log and returns once its stored entries are applied. Closing the fabric closes the log. */
-    public static FabricStateReplica open(ReplicatedLog log, InstantSource clock) {
-        return open(log, clock, FeatureLevels.LATEST);
-    }
-
     /**
-     * Opens a replica that supports feature levels up to {@code supportedLevel}. Tests use it to imitate another
-     * release.
+     * Starts the log and returns once its stored entries are applied. Closing the replica closes the log.
      *
+     * @param supportedLevel the highest feature level that this replica supports
      * @throws io.wgfabric.core.internal.log.ReplicatedLogException if the level of the stored state is not supported; the
      *     message explains the fix
      */
-    public static FabricStateReplica open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
-        FabricStateReplica fabric = new FabricStateReplica(log, clock, supportedLevel);
+    public static FabricStateReplica open(
+            ReplicatedLog log, CommandProcessor processor, InstantSource clock, int supportedLevel) {
+        FabricStateReplica fabric = new FabricStateReplica(log, processor, clock, supportedLevel);
         log.onBroadcast(fabric::dispatchDatagram);
         log.onStatusChange(() -> fabric.statusWaiters.forEach(Runnable::run));
         log.start(fabric.new StateApplier());
@@ -302,7 +297,7 @@ public final class FabricStateReplica implements StateReplica {
             Actor actor, RequestId request, Command command, Executor appendExecutor) {
         Authorizer currentAuthorizer = authorizer;
         Authorizer.AuthorizationRequest attempt =
-                currentAuthorizer == null ? null : CommandRegistry.authorizationRequest(view(), actor, command);
+                currentAuthorizer == null ? null : processor.authorizationRequest(view(), actor, command);
         if (currentAuthorizer == null || attempt == null) {
             return propose(actor, request, command, appendExecutor);
         }
@@ -370,7 +365,7 @@ public final class FabricStateReplica implements StateReplica {
             bytes = encode(actor, request, command);
             // Dry-run the command: one that throws would halt every replica once committed.
             FabricState before = state;
-            var dryRun = OfflineStateLoader.applyCommand(before, bytes);
+            var dryRun = processor.apply(before, bytes);
             if (exceedsFeatureLevel(before, command) && dryRun.outcome() instanceof CommandOutcome.Rejected rejected) {
                 // It must stay out of the log, because a manager halts on a command that it cannot decode.
                 return CompletableFuture.completedFuture(
@@ -386,10 +381,9 @@ public final class FabricStateReplica implements StateReplica {
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
         // The first command of an epoch comes from the only voter, which may not yet know that its clock is a majority.
-        boolean startsEpoch = command instanceof BootstrapCluster || command instanceof RecoverCluster;
-        Instant fallback = startsEpoch ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
+        Instant fallback = command.startsEpoch() ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
         Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
-        return StateCodec.encode(
+        return processor.encode(
                 new CommandEnvelope(time, clock.uptime(), log.status().self(), actor, request, command));
     }
 
@@ -412,8 +406,8 @@ public final class FabricStateReplica implements StateReplica {
     /** Evaluates a command against the up-to-date state without appending it to the log. */
     public CompletionStage<CommandOutcome> dryRun(Actor actor, RequestId request, Command command) {
         return barrier()
-                .thenApply(ignored -> OfflineStateLoader.applyCommand(state, encode(actor, request, command))
-                        .outcome());
+                .thenApply(ignored ->
+                        processor.apply(state, encode(actor, request, command)).outcome());
     }
 
     /**
@@ -425,7 +419,7 @@ public final class FabricStateReplica implements StateReplica {
         FabricState result = state;
         for (Map.Entry<Actor, Command> entry : commands) {
             RequestId request = new RequestId("preview:" + UUID.randomUUID());
-            var applied = OfflineStateLoader.applyCommand(result, encode(entry.getKey(), request, entry.getValue()));
+            var applied = processor.apply(result, encode(entry.getKey(), request, entry.getValue()));
             applied.outcome().orThrow();
             result = applied.state();
         }
@@ -534,7 +528,7 @@ public final class FabricStateReplica implements StateReplica {
         @Override
         public byte[] apply(long index, byte[] command) {
             FabricStateView before = view();
-            FabricStateMachine.ApplyResult result = OfflineStateLoader.applyCommand(state, command);
+            ApplyResult result = processor.apply(state, command);
             install(result.state());
             // A retry returns the original outcome without creating a revision.
             if (result.outcome() instanceof CommandOutcome.Accepted accepted
@@ -550,8 +544,8 @@ public final class FabricStateReplica implements StateReplica {
          */
         @Override
         public byte[] onProposal(String member, byte[] command) {
-            CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
-            return member.equals(envelope.manager()) ? command : StateCodec.encode(envelope.proposedBy(member));
+            CommandEnvelope envelope = processor.decode(command);
+            return member.equals(envelope.manager()) ? command : processor.encode(envelope.proposedBy(member));
         }
 
         @Override

@@ -14,15 +14,15 @@ import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.mesh.MeshSettings.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
 import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tenants.TenantHandler;
+import io.wgfabric.core.internal.state.TagRoutes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,10 +37,10 @@ public final class SubnetRoutingHandler {
     public static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (command.hub() && node.tenant() != null) {
-            return TenantHandler.unsupported(node.id());
+            return Rejections.unsupportedForTenant(node.id());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.HUB_LACKS_ENDPOINT, node.name());
@@ -58,7 +58,7 @@ public final class SubnetRoutingHandler {
     static CommandHandlerResult bypass(StateTransaction tx, BypassHub command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
         MessageCode code = command.bypassed() ? MessageCode.HUB_BYPASSED : MessageCode.HUB_RESTORED;
@@ -100,10 +100,10 @@ public final class SubnetRoutingHandler {
     static CommandHandlerResult advertise(StateTransaction tx, AdvertiseRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (node.tenant() != null && !command.routes().isEmpty()) {
-            return TenantHandler.unsupported(node.id());
+            return Rejections.unsupportedForTenant(node.id());
         }
         Message error = validateRoutes(tx, command.routes());
         if (error != null) {
@@ -157,14 +157,13 @@ public final class SubnetRoutingHandler {
     public static CommandHandlerResult approve(StateTransaction tx, ApproveRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.routes()).size() < command.routes().size()) {
             return rejected(node.id(), ProblemType.INVALID, MessageCode.ROUTE_DUPLICATED);
         }
         for (Prefix network : node.routing().approved()) {
-            Optional<String> tag =
-                    TagRouteHandler.approvingTags(tx, node, network).findFirst();
+            Optional<String> tag = TagRoutes.approvingTags(tx, node, network).findFirst();
             if (tag.isPresent() && !command.routes().contains(network)) {
                 return rejected(
                         node.id(),

@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.routes;
 
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+import static io.wgfabric.core.internal.state.TagRoutes.approvingTags;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
@@ -13,18 +14,16 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.identity.AccessTable;
 import io.wgfabric.core.internal.routes.RouteCommands.SetTagRoutes;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +36,7 @@ public final class TagRouteHandler {
     private TagRouteHandler() {}
 
     static CommandHandlerResult set(StateTransaction tx, SetTagRoutes command) {
-        Message error = TokenHandler.validate(Set.of(command.tag()));
+        Message error = ArgumentValidator.validateTags(Set.of(command.tag()));
         error = error == null ? SubnetRoutingHandler.validateRoutes(tx, command.routes()) : error;
         if (error != null) {
             return rejected(SUBJECT, ProblemType.INVALID, error);
@@ -173,28 +172,5 @@ public final class TagRouteHandler {
 
     private static boolean overlapsPool(StateTransaction tx, Prefix route) {
         return route.length() > 0 && tx.requireCluster().pools().stream().anyMatch(route::overlaps);
-    }
-
-    /** Returns the node with only those approved routes that none of its tags approves. */
-    public static Node withoutRoutesOfTags(StateTransaction tx, Node node) {
-        List<Prefix> own = node.routing().approved().stream()
-                .filter(route -> approvingTags(tx, node, route).findAny().isEmpty())
-                .toList();
-        return node.withRouting(node.routing().withApproved(own));
-    }
-
-    /** Returns the tags of a node for which the route is approved. */
-    static Stream<String> approvingTags(StateTransaction tx, Node node, Prefix route) {
-        return approvingTags(tx.requireCluster(), tx.access, node, route);
-    }
-
-    /** A device has no routes of its tags, because an operator sets its routes. Temporary tags are meant for access. */
-    private static Stream<String> approvingTags(Cluster cluster, AccessTable access, Node node, Prefix route) {
-        if (node.isPending() || node.isDevice() || node.tenant() != null) {
-            return Stream.empty();
-        }
-        return node.tags().stream()
-                .filter(tag -> cluster.tagRoutes().getOrDefault(tag, List.of()).contains(route))
-                .filter(tag -> access.findGrant(node.id(), tag).isEmpty());
     }
 }

@@ -13,6 +13,7 @@ import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.core.internal.cluster.BootstrapCommandFactory;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.StateReplica;
@@ -23,6 +24,7 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.nodes.NodeService;
 import io.wgfabric.core.internal.policy.PolicyStore;
@@ -101,7 +103,7 @@ public final class CoreServices implements AutoCloseable {
      * @throws ReplicatedLogException if no quorum responds within {@link FabricStateReplica#TIMEOUT}
      */
     public static CoreServices open(ReplicatedLog log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
-        FabricStateReplica fabric = FabricStateReplica.open(log, clock);
+        FabricStateReplica fabric = ReplicaFactory.open(log, clock);
         try {
             if (needsBootstrap(fabric)) {
                 bootstrap(fabric, pools, sealingKey, clock);
@@ -145,7 +147,7 @@ public final class CoreServices implements AutoCloseable {
                 new Operator(unusedCredential.id(), "application", OperatorRole.ADMIN, unusedCredential.hash());
         Actor actor = Actor.system("bootstrap");
         SecretCipher cipher = new SecretCipher(sealingKey.toArray());
-        Command command = ClusterKeyring.bootstrap(cluster, pools, cipher, admin, clock.instant());
+        Command command = BootstrapCommandFactory.create(cluster, pools, cipher, admin, clock.instant());
         CommandOutcome outcome = await(fabric.submit(actor, new RequestId("bootstrap:" + cluster), command));
         if (outcome instanceof CommandOutcome.Rejected rejected
                 && rejected.rejection().reason() == ProblemType.ALREADY_BOOTSTRAPPED) {

@@ -12,14 +12,14 @@ import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.dns.DnsHandler;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.services.ServiceCommands.RemoveService;
 import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tokens.TokenHandler;
-import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -34,14 +34,14 @@ public final class ServiceHandler {
         if (unavailable != null) {
             return unavailable;
         }
-        if (DnsHandler.hasRecord(tx, name)) {
+        if (NameGuard.hasRecord(tx, name)) {
             return rejected(name, ProblemType.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
         }
-        Message error = TokenHandler.validate(Set.of(command.tag()));
+        Message error = ArgumentValidator.validateTags(Set.of(command.tag()));
         if (error != null) {
             return rejected(name, ProblemType.INVALID, error);
         }
-        SortedMap<NodeName, String> services = new TreeMap<>(serviceTags(tx));
+        SortedMap<NodeName, String> services = new TreeMap<>(tx.serviceTags());
         services.put(name, command.tag());
         if (services.size() > ClusterLimits.MAX_SERVICES) {
             return rejected(
@@ -53,7 +53,7 @@ public final class ServiceHandler {
 
     static CommandHandlerResult removeService(StateTransaction tx, RemoveService command) {
         NodeName name = command.name();
-        SortedMap<NodeName, String> services = new TreeMap<>(serviceTags(tx));
+        SortedMap<NodeName, String> services = new TreeMap<>(tx.serviceTags());
         String tag = services.remove(name);
         if (tag == null) {
             return rejected(name, ProblemType.INVALID, MessageCode.SERVICE_NOT_FOUND, name);
@@ -75,25 +75,9 @@ public final class ServiceHandler {
     static CommandHandlerResult setNodeServices(StateTransaction tx, SetNodeServices command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
-            return NodeCommandHandler.nodeNotFound(command.node());
+            return Rejections.nodeNotFound(command.node());
         }
-        Node updated =
-                retainEligibleServices(tx, node.withRouting(node.routing().withServices(command.services())));
-        tx.updateNode(updated);
+        tx.updateNode(node.withRouting(node.routing().withServices(command.services())));
         return accepted(node.id());
-    }
-
-    /** Returns the node without the services for which it is not eligible. */
-    public static Node retainEligibleServices(StateTransaction tx, Node node) {
-        List<NodeName> listed = node.routing().services();
-        List<NodeName> eligible = listed.stream()
-                .filter(service -> tx.requireCluster().dns().isEligible(node, service))
-                .toList();
-        return eligible.equals(listed) ? node : node.withRouting(node.routing().withServices(eligible));
-    }
-
-    /** Returns the tag of each service. */
-    public static SortedMap<NodeName, String> serviceTags(StateTransaction tx) {
-        return tx.requireCluster().dns().services();
     }
 }

@@ -31,11 +31,11 @@ public record CommandDefinition<C extends Command>(
         return define(tag, type, requirement, (tx, envelope, command) -> handler.apply(tx, command));
     }
 
-    PermissionRequirement requirementFor(Command command) {
+    public PermissionRequirement requirementFor(Command command) {
         return requirement.apply(type.cast(command));
     }
 
-    CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+    public CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
         return handler.handle(tx, envelope, type.cast(envelope.command()));
     }
 }

@@ -47,7 +47,7 @@ public final class EntityTags {
     }
 
     /** Returns the rejection of a command whose precondition fails, and otherwise null. */
-    static @Nullable CommandHandlerResult validate(StateTransaction tx, Command command) {
+    public static @Nullable CommandHandlerResult validate(StateTransaction tx, Command command) {
         if (command instanceof SetPolicy set) {
             String version = ofPolicy(tx.requireCluster().policyVersions());
             return compare("policy", set.ifMatch(), version, MessageCode.POLICY_CHANGED.with(version));

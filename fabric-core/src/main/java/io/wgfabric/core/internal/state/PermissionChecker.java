@@ -22,7 +22,6 @@ import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
-import io.wgfabric.core.internal.identity.OperatorCredentialHandler;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.managers.FeatureLevelUpgradeHandler;
 import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
@@ -106,15 +105,15 @@ public final class PermissionChecker {
 
     private PermissionChecker() {}
 
-    static CommandHandlerResult check(StateTransaction tx, Actor actor, Command command) {
-        PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
+    public static CommandHandlerResult check(
+            StateTransaction tx, Actor actor, Command command, PermissionRequirement baseRequirement) {
         PermissionRequirement requirement =
                 admitsManager(tx, command) ? baseRequirement.requiringAdmin() : baseRequirement;
         boolean bootstrap = command instanceof BootstrapCluster;
         if (tx.cluster == null && !bootstrap) {
             return rejected(requirement.subject(), ProblemType.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
         }
-        Operator credential = OperatorCredentialHandler.ofActor(tx);
+        Operator credential = tx.actorCredential();
         if (credential != null
                 && credential.tags() != null
                 && !staysWithinTags(tx, command, requirement.subject(), credential.tags())) {

@@ -21,21 +21,15 @@ import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.devices.DeviceHandler;
-import io.wgfabric.core.internal.identity.AccessTable;
-import io.wgfabric.core.internal.ipam.AddressAllocator;
-import io.wgfabric.core.internal.nodes.NodeTable;
-import io.wgfabric.core.internal.nodes.TombstoneTable;
-import io.wgfabric.core.internal.routes.TagRouteHandler;
-import io.wgfabric.core.internal.services.ServiceHandler;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
@@ -43,7 +37,7 @@ import org.pcollections.TreePVector;
 
 /**
  * A mutable working copy of the state to which one command is applied. It keeps the indexes consistent. Confined to a
- * single call of {@link FabricStateMachine#apply}.
+ * single call of {@code FabricStateMachine.apply}.
  */
 public final class StateTransaction {
     /** The state before the command. */
@@ -72,7 +66,7 @@ public final class StateTransaction {
     public TreePMap<NodeName, Revision> formerNames;
     private TreePVector<Operator> revokedOperators;
 
-    StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
+    public StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
         this.revision = revision;
         this.time = time;
         this.actor = actor;
@@ -94,7 +88,7 @@ public final class StateTransaction {
         revokedOperators = state.removed().operators();
     }
 
-    FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain nodeAudit) {
+    public FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain nodeAudit) {
         return new FabricState(
                 revision,
                 time,
@@ -124,6 +118,18 @@ public final class StateTransaction {
         return cluster == null ? null : cluster.provider();
     }
 
+    /** Returns the tag of each service. */
+    public SortedMap<NodeName, String> serviceTags() {
+        return requireCluster().dns().services();
+    }
+
+    /** Returns the credential with which the current command was submitted, if any. */
+    public @Nullable Operator actorCredential() {
+        return actor.kind() == Actor.Kind.OPERATOR && OperatorId.isValid(actor.id())
+                ? operators.get(new OperatorId(actor.id()))
+                : null;
+    }
+
     public TreePMap<NodeId, Node> nodes() {
         return nodeTable.byId();
     }
@@ -149,18 +155,26 @@ public final class StateTransaction {
         if (!nodes().containsKey(node.id())) {
             throw new IllegalStateException("cannot update a node that is not a cluster member");
         }
-        nodeTable = nodeTable.plus(ServiceHandler.retainEligibleServices(this, node));
+        nodeTable = nodeTable.plus(retainEligibleServices(node));
         events.add(new Event.NodeChanged(node.id()));
+    }
+
+    /** Returns the node without the services for which it is not eligible. */
+    private Node retainEligibleServices(Node node) {
+        List<NodeName> listed = node.routing().services();
+        List<NodeName> eligible = listed.stream()
+                .filter(service -> requireCluster().dns().isEligible(node, service))
+                .toList();
+        return eligible.equals(listed) ? node : node.withRouting(node.routing().withServices(eligible));
     }
 
     public void removeNode(Node node, Message cause) {
         nodeTable = nodeTable.minus(node);
         // The successor of a manager must not get its temporary tags, or the routes of its tags, for good.
-        Node recorded = node.isManager()
-                ? TagRouteHandler.withoutRoutesOfTags(this, node).withTags(permanentTags(node))
-                : node;
+        Node recorded =
+                node.isManager() ? TagRoutes.withoutRoutesOfTags(this, node).withTags(permanentTags(node)) : node;
         access = access.minusGrants(node.id(), tag -> true);
-        secrets = secrets.minus(DeviceHandler.pskSecretName(node.id()));
+        secrets = secrets.minus(SecretNames.devicePsk(node.id()));
         for (Address address : node.addresses()) {
             addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOLDOWN));
         }
@@ -174,6 +188,27 @@ public final class StateTransaction {
         protectFormerName(node);
         removedNodes = removedNodes.plus(new RemovedNode(recorded, time, cause, actor, null));
         events.add(new Event.NodeRemoved(node.id()));
+    }
+
+    public void revokeToken(Token token) {
+        events.add(new Event.TokenRevoked(token.id()));
+        if (token.revoked() == null) {
+            tokens = tokens.plus(token.id(), token.withRevoked(time));
+            if (token.address() != null) {
+                addresses = addresses.endTokenHold(token.address(), token.id());
+            }
+        }
+    }
+
+    /** Updates the list of a tenant's tokens, unless there is no such tenant. */
+    public void updateTokensOfTenant(@Nullable String name, UnaryOperator<TreePSet<TokenId>> change) {
+        Tenant tenant = name == null ? null : tenants.get(name);
+        if (tenant != null) {
+            TreePSet<TokenId> ids = tenant.tokens() instanceof TreePSet<TokenId> persistent
+                    ? persistent
+                    : TreePSet.from(tenant.tokens());
+            tenants = tenants.plus(tenant.name(), tenant.withTokens(change.apply(ids)));
+        }
     }
 
     public void revokeOperator(OperatorId id) {

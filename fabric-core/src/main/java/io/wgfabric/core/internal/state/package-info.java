@@ -1,6 +1,6 @@
 /**
- * The deterministic state machine and its command handlers. Everything on which managers must agree is decided here,
- * without clocks, randomness, I/O or threads.
+ * The replicated state, and the toolkit with which a feature defines and handles its commands. Everything here is
+ * deterministic: it uses no clocks, randomness, I/O or threads. This package depends on no feature.
  */
 @NullMarked
 package io.wgfabric.core.internal.state;

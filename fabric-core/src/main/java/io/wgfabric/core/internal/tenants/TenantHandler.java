@@ -15,20 +15,18 @@ import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.nodes.NameGuard;
-import io.wgfabric.core.internal.nodes.NodeCommandHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
+import io.wgfabric.core.internal.membership.NodeLifecycle;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
 import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
-import io.wgfabric.core.internal.tokens.TokenHandler;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
@@ -62,7 +60,7 @@ public final class TenantHandler {
     static CommandHandlerResult setPolicy(StateTransaction tx, SetTenantPolicy command) {
         Tenant tenant = tx.tenants.get(command.tenant());
         if (tenant == null) {
-            return notFound(command.subject(), command.tenant());
+            return Rejections.tenantNotFound(command.subject(), command.tenant());
         }
         Message error = validate(command.policy()).orElse(null);
         if (error != null) {
@@ -96,17 +94,17 @@ public final class TenantHandler {
     static CommandHandlerResult remove(StateTransaction tx, RemoveTenant command) {
         Tenant tenant = tx.tenants.get(command.tenant());
         if (tenant == null) {
-            return notFound(command.subject(), command.tenant());
+            return Rejections.tenantNotFound(command.subject(), command.tenant());
         }
         // A tenant that is created later under the same name must not admit the holders of these tokens.
         for (TokenId id : tenant.tokens()) {
-            TokenHandler.markRevoked(tx, Objects.requireNonNull(tx.tokens.get(id)));
+            tx.revokeToken(Objects.requireNonNull(tx.tokens.get(id)));
         }
         TreePMap<NodeName, Revision> formerNames = tx.formerNames;
         for (Node node : tx.nodeTable.ofTenant(tenant.name())) {
             // The removal of one node can start the key rotation of another, so the record is read again.
             Node current = Objects.requireNonNull(tx.nodes().get(node.id()));
-            NodeCommandHandler.delete(tx, current, MessageCode.TENANT_REMOVED.with());
+            NodeLifecycle.delete(tx, current, MessageCode.TENANT_REMOVED.with());
         }
         // Nor must it inherit names or addresses. Both are limited, so they would also crowd out those of others.
         tx.formerNames = formerNames.minusAll(namesOf(tenant, formerNames));
@@ -125,26 +123,5 @@ public final class TenantHandler {
         return names.tailMap(new NodeName("0", tenant.name())).keySet().stream()
                 .takeWhile(name -> tenant.name().equals(name.tenant()))
                 .toList();
-    }
-
-    /** Updates the list of a tenant's tokens, unless there is no such tenant. */
-    public static void updateTokens(
-            StateTransaction tx, @Nullable String name, UnaryOperator<TreePSet<TokenId>> change) {
-        Tenant tenant = name == null ? null : tx.tenants.get(name);
-        if (tenant != null) {
-            TreePSet<TokenId> tokens = tenant.tokens() instanceof TreePSet<TokenId> persistent
-                    ? persistent
-                    : TreePSet.from(tenant.tokens());
-            tx.tenants = tx.tenants.plus(tenant.name(), tenant.withTokens(change.apply(tokens)));
-        }
-    }
-
-    public static CommandHandlerResult notFound(Object subject, String tenant) {
-        return rejected(subject, ProblemType.NOT_FOUND, MessageCode.TENANT_NOT_FOUND, tenant);
-    }
-
-    /** Returns the rejection of a role that would let a tenant's node act for the whole cluster, or share its users. */
-    public static CommandHandlerResult unsupported(Object subject) {
-        return rejected(subject, ProblemType.INVALID, MessageCode.TENANT_FEATURE_UNSUPPORTED);
     }
 }

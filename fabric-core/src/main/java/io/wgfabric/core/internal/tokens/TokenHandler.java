@@ -5,34 +5,34 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.EnrollmentHandler;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.identity.UserHandler;
-import io.wgfabric.core.internal.nodes.NameGuard;
-import io.wgfabric.core.internal.nodes.NodeQuarantineHandler;
+import io.wgfabric.core.internal.membership.NameGuard;
+import io.wgfabric.core.internal.membership.NodeLifecycle;
+import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.StateTransaction;
-import io.wgfabric.core.internal.tenants.TenantHandler;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +109,7 @@ public final class TokenHandler {
                         Token.Origin.OPERATOR,
                         UserHandler.provenanceOfActor(tx, command.description()),
                         command.tenant()));
-        TenantHandler.updateTokens(tx, command.tenant(), tokens -> tokens.plus(command.token()));
+        tx.updateTokensOfTenant(command.tenant(), tokens -> tokens.plus(command.token()));
         tx.events.add(new Event.TokenCreated(command.token()));
         return accepted(command.token());
     }
@@ -117,10 +117,10 @@ public final class TokenHandler {
     private static @Nullable CommandHandlerResult validateTenant(StateTransaction tx, CreateToken command) {
         String tenant = command.tenant();
         if (tenant != null && !tx.tenants.containsKey(tenant)) {
-            return TenantHandler.notFound(command.token(), tenant);
+            return Rejections.tenantNotFound(command.token(), tenant);
         }
         if (tenant != null && (command.role() != NodeRole.PEER || command.owner() != null)) {
-            return TenantHandler.unsupported(command.token());
+            return Rejections.unsupportedForTenant(command.token());
         }
         return command.name() == null ? null : NameGuard.validateTenant(command.token(), command.name(), tenant);
     }
@@ -140,35 +140,6 @@ public final class TokenHandler {
                         >= ClusterLimits.MAX_TOKENS;
     }
 
-    /** Validates the optional lifetime and description of something that grants access. */
-    public static @Nullable Message validateGrant(@Nullable Duration duration, @Nullable String description) {
-        if (duration != null
-                && (duration.toSeconds() < 1 || duration.compareTo(ClusterLimits.MAX_GRANT_DURATION) > 0)) {
-            return MessageCode.GRANT_DURATION_INVALID.with(ClusterLimits.MAX_GRANT_DURATION.toDays());
-        }
-        return description != null
-                        && (description.trim().isEmpty()
-                                || description.length() > ClusterLimits.MAX_REASON_LENGTH
-                                || description.chars().anyMatch(Character::isISOControl))
-                ? MessageCode.DESCRIPTION_INVALID.with(ClusterLimits.MAX_REASON_LENGTH)
-                : null;
-    }
-
-    public static @Nullable Message validate(Set<String> tags) {
-        if (tags.size() > ClusterLimits.MAX_TAGS) {
-            return MessageCode.TAG_LIMIT_REACHED.with(ClusterLimits.MAX_TAGS);
-        }
-        for (String tag : tags) {
-            if (PolicySelector.isReservedTag(tag)) {
-                return MessageCode.TAG_RESERVED.with();
-            }
-            if (!PolicySelector.isValidTag(tag)) {
-                return MessageCode.TAG_INVALID.with(ClusterLimits.MAX_TAG_LENGTH);
-            }
-        }
-        return null;
-    }
-
     private static @Nullable Message validate(CreateToken command) {
         Duration ttl = command.ttl();
         Instant notBefore = command.notBefore();
@@ -181,7 +152,7 @@ public final class TokenHandler {
         if (command.uses() < 0 || command.uses() > ClusterLimits.MAX_TOKEN_USES) {
             return MessageCode.TOKEN_USES_INVALID.with(ClusterLimits.MAX_TOKEN_USES);
         }
-        Message tagError = validate(command.tags());
+        Message tagError = ArgumentValidator.validateTags(command.tags());
         if (tagError != null) {
             return tagError;
         }
@@ -205,7 +176,7 @@ public final class TokenHandler {
         if (command.owner() == null ? command.groups() != null : command.role() == NodeRole.MGMT) {
             return MessageCode.OWNER_INVALID.with();
         }
-        return validateGrant(null, command.description());
+        return ArgumentValidator.validateGrant(null, command.description());
     }
 
     private static boolean evictUnusableToken(StateTransaction tx) {
@@ -214,7 +185,7 @@ public final class TokenHandler {
                 .findFirst();
         unusable.ifPresent(token -> {
             tx.tokens = tx.tokens.minus(token.id());
-            TenantHandler.updateTokens(tx, token.tenant(), tokens -> tokens.minus(token.id()));
+            tx.updateTokensOfTenant(token.tenant(), tokens -> tokens.minus(token.id()));
         });
         return unusable.isPresent();
     }
@@ -225,32 +196,36 @@ public final class TokenHandler {
             return rejected(command.token(), ProblemType.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
         }
 
-        Message cascadeDetail =
-                command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : MessageCode.EMPTY.with();
-        markRevoked(tx, token);
+        Message cascadeDetail = command.cascade() ? quarantineJoinedNodes(tx, token) : MessageCode.EMPTY.with();
+        tx.revokeToken(token);
         return accepted(token.id(), cascadeDetail);
     }
 
-    public static void markRevoked(StateTransaction tx, Token token) {
-        tx.events.add(new Event.TokenRevoked(token.id()));
-        if (token.revoked() == null) {
-            tx.tokens = tx.tokens.plus(token.id(), token.withRevoked(tx.time));
-            if (token.address() != null) {
-                tx.addresses = tx.addresses.endTokenHold(token.address(), token.id());
-            }
-        }
-    }
-
     /**
-     * Revokes all still usable tokens created at or before the given time, and returns their number. Retiring the
-     * signing key is not enough, because a lagging manager may briefly still trust it.
+     * Blocks network access for all nodes that joined with the given token. This quarantine does not expire. Returns
+     * the message for the audit log. Scans all nodes only if this aborts a key rotation.
      */
-    public static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
-        List<Token> affected = tx.tokens.values().stream()
-                .filter(token -> !token.created().isAfter(time) && token.isUsableAt(tx.time))
-                .toList();
-        affected.forEach(token -> markRevoked(tx, token));
-        return affected.size();
+    private static Message quarantineJoinedNodes(StateTransaction tx, Token token) {
+        Message reason = MessageCode.QUARANTINED_WITH_TOKEN.with(token.id());
+        int count = 0;
+        boolean skippedLastManager = false;
+
+        for (NodeId id : token.nodes()) {
+            Node node = tx.nodes().get(id);
+            if (node == null || (node.isQuarantined() && node.status().until() == null)) {
+                continue;
+            }
+            if (NodeLifecycle.isLastActiveManager(tx, node)) {
+                skippedLastManager = true;
+                continue;
+            }
+
+            NodeLifecycle.quarantine(tx, node, reason, null);
+            count++;
+        }
+
+        return MessageCode.NODES_QUARANTINED.with(
+                count, skippedLastManager ? MessageCode.SUFFIX_LAST_MANAGER_SKIPPED : "");
     }
 
     /** Returns a rejection if the token cannot currently admit a node with the given role, otherwise null. */
@@ -259,7 +234,7 @@ public final class TokenHandler {
         if (token == null) {
             return rejected(id, ProblemType.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
         }
-        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label() + tenantOption(token));
+        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label() + Rejections.tenantOption(token));
         return switch (token.stateAt(tx.time)) {
             case REVOKED -> rejected(id, ProblemType.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
             case EXPIRED ->
@@ -281,14 +256,6 @@ public final class TokenHandler {
                                 hint);
             }
         };
-    }
-
-    /**
-     * Returns the text that advice must append to {@code fabric token create} for a token's replacement. Without it, the
-     * new token would admit a tenant's machine as one of the cluster's own nodes.
-     */
-    public static String tenantOption(Token token) {
-        return token.tenant() == null ? "" : " --tenant " + token.tenant();
     }
 
     /** Checks that the users or the workload behind a token may still add a node. */

@@ -8,11 +8,7 @@ import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
-import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
@@ -21,7 +17,6 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
-import io.wgfabric.protocol.internal.crypto.JoinToken;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -59,7 +54,7 @@ public final class TokenIssuer {
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
         return requests.write(actor, request, () -> toCommand(id, spec), view -> {
             Token token = view.token(id).orElseThrow();
-            return new SignedToken(info(token), sign(keyring, view, token));
+            return new SignedToken(info(token), keyring.signToken(view, token));
         });
     }
 
@@ -78,26 +73,6 @@ public final class TokenIssuer {
 
     private TokenInfo info(Token token) {
         return token.toInfo(fabric.time());
-    }
-
-    public static String sign(ClusterKeyring keyring, FabricStateView view, Token token) {
-        List<String> managers = view.managers().stream()
-                .filter(Node::isActive)
-                .map(Node::services)
-                .filter(Objects::nonNull)
-                .map(ManagerEndpoints::api)
-                .toList();
-        return keyring.tokens()
-                .sign(new JoinToken(
-                        keyring.cluster(),
-                        token.id(),
-                        token.role(),
-                        token.notBefore(),
-                        token.expires(),
-                        keyring.pin(),
-                        managers,
-                        view.cluster().map(Cluster::pools).orElse(List.of()),
-                        token.ephemeral()));
     }
 
     private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {

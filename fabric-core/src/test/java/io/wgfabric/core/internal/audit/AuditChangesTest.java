@@ -35,6 +35,7 @@ import io.wgfabric.core.internal.nodes.NodeCommands.RenameNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
+import io.wgfabric.core.internal.state.AuditLogHashChain;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.codec.Json;

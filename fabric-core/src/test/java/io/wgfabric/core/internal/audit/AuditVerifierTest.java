@@ -15,6 +15,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.service.CoreServices;
+import io.wgfabric.core.internal.state.AuditLogHashChain;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;

@@ -11,6 +11,7 @@ import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.state.AuditLogHashChain;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import java.util.List;
 import org.junit.jupiter.api.Test;

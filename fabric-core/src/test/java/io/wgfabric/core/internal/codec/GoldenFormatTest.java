@@ -7,13 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.CommandRegistry;
 import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.state.AuditLogHashChain;
 import io.wgfabric.core.internal.state.CommandEnvelope;
-import io.wgfabric.core.internal.state.CommandRegistry;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -64,17 +65,16 @@ class GoldenFormatTest {
     @MethodSource("commandNames")
     void commandMatchesGoldenFile(String name) {
         CommandEnvelope value = GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), name));
-        byte[] encoded = StateCodec.encode(value);
-        assertEquals(value, StateCodec.decodeEnvelope(GoldenFiles.read("command/" + name, encoded)));
+        byte[] encoded = CommandCodec.encode(value);
+        assertEquals(value, CommandCodec.decode(GoldenFiles.read("command/" + name, encoded)));
         GoldenFiles.check("command/" + name, encoded);
     }
 
     @Test
     void envelopeWithUserMatchesGoldenFile() {
-        byte[] encoded = StateCodec.encode(GoldenFileFixtures.envelopeWithUser());
+        byte[] encoded = CommandCodec.encode(GoldenFileFixtures.envelopeWithUser());
         assertEquals(
-                GoldenFileFixtures.envelopeWithUser(),
-                StateCodec.decodeEnvelope(GoldenFiles.read("envelope/user", encoded)));
+                GoldenFileFixtures.envelopeWithUser(), CommandCodec.decode(GoldenFiles.read("envelope/user", encoded)));
         GoldenFiles.check("envelope/user", encoded);
     }
 
@@ -143,7 +143,7 @@ class GoldenFormatTest {
         CommandEnvelope envelope = GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1"));
         assertEquals(
                 "674be5894f238083353e145e7640dacf9c6f7f9f6a3756ff1d94837cc9ae68ca",
-                StateCodec.fingerprint(envelope).hex());
+                CommandCodec.fingerprint(envelope).hex());
     }
 
     @Test

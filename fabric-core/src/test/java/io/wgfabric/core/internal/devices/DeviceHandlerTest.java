@@ -34,6 +34,7 @@ import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.state.ClusterStateFixtures;
 import io.wgfabric.core.internal.state.FabricState;
+import io.wgfabric.core.internal.state.SecretNames;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import java.time.Duration;
 import java.util.List;
@@ -108,11 +109,11 @@ class DeviceHandlerTest {
     void deviceGetsAddressPerFamilyAndRemovalDeletesItsPsk() {
         machine.commit(ADMIN, add(device(2)));
         assertEquals("[10.0.0.3, fd00::2]", machine.node(2).addresses().toString());
-        assertTrue(machine.state.keyring().secrets().containsKey(DeviceHandler.pskSecretName(NodeId.of(2))));
+        assertTrue(machine.state.keyring().secrets().containsKey(SecretNames.devicePsk(NodeId.of(2))));
         assertRejected(ProblemType.INVALID, ADMIN, new RotateNodeKey(NodeId.of(2)));
         machine.commit(ADMIN, new RemoveNode(NodeId.of(2), "lost"));
         assertEquals(
-                Set.of(DeviceHandler.GATEWAY_KEY_NAME),
+                Set.of(SecretNames.GATEWAY_KEY),
                 machine.state.keyring().secrets().keySet());
     }
 

@@ -31,17 +31,19 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.FabricStateMachine;
+import io.wgfabric.core.internal.machine.OfflineStateLoader;
 import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
-import io.wgfabric.core.internal.replica.OfflineStateLoader;
+import io.wgfabric.core.internal.state.ApplyResult;
 import io.wgfabric.core.internal.state.ClusterStateFixtures;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.core.internal.state.FabricStateMachine;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
@@ -344,7 +346,7 @@ final class FuzzTargets {
             boolean join = command instanceof JoinNode;
             Actor actor =
                     join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : TestStateMachine.SYSTEM;
-            envelopes.add(StateCodec.encode(
+            envelopes.add(CommandCodec.encode(
                     TestStateMachine.envelope(TestStateMachine.START, actor, new RequestId("fuzz"), command)));
         }
         return envelopes;
@@ -357,12 +359,11 @@ final class FuzzTargets {
     private boolean acceptsEnvelope(byte[] input) {
         CommandEnvelope envelope;
         try {
-            envelope = StateCodec.decodeEnvelope(input);
+            envelope = CommandCodec.decode(input);
         } catch (CodecException e) {
             return false;
         }
-        FabricStateMachine.ApplyResult result =
-                FabricStateMachine.apply(state, envelope, StateCodec.fingerprint(envelope));
+        ApplyResult result = FabricStateMachine.apply(state, envelope, CommandCodec.fingerprint(envelope));
         assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
         FabricState after = result.state();
         if (result.outcome() instanceof CommandOutcome.Rejected) {

@@ -10,8 +10,9 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
+import io.wgfabric.core.internal.leader.LeaderControlLoop;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
-import io.wgfabric.core.internal.managers.LeaderControlLoop;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
@@ -34,7 +35,7 @@ class SigningKeyControllerTest {
     private final InMemoryReplicatedLog log = new InMemoryReplicatedLog();
 
     @AutoClose
-    private final FabricStateReplica fabric = FabricStateReplica.open(log, clock);
+    private final FabricStateReplica fabric = ReplicaFactory.open(log, clock);
 
     private final LeaderControlLoop controller =
             new LeaderControlLoop(fabric, log, new NodePresenceTracker(clock), clock);

@@ -25,6 +25,8 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
@@ -197,7 +199,7 @@ class FeatureLevelTest {
     @Test
     void outdatedReplicaHaltsWhenLevelIsRaised() {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
-        try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START, 1)) {
+        try (FabricStateReplica fabric = ReplicaFactory.open(log, () -> TestStateMachine.START, 1)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             // An outdated replica may dry-run the command against its own state, but must not apply it.
             assertThrows(CompletionException.class, () -> submitTo(fabric, SYSTEM, "level", new RaiseFeatureLevel(2)));
@@ -212,9 +214,9 @@ class FeatureLevelTest {
     @Test
     void unknownCommandHaltsReplicaAndReportsItsTag() {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
-        try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START)) {
+        try (FabricStateReplica fabric = ReplicaFactory.open(log, () -> TestStateMachine.START)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
-            byte[] known = StateCodec.encode(TestStateMachine.envelope(
+            byte[] known = CommandCodec.encode(TestStateMachine.envelope(
                     TestStateMachine.START, SYSTEM, new RequestId("x"), new RaiseFeatureLevel(2)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-feature-level/1", "fold-space/3")

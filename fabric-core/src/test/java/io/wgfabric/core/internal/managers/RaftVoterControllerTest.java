@@ -13,6 +13,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
@@ -36,7 +37,7 @@ class RaftVoterControllerTest {
     private static final String M3 = NodeId.of(3).text();
 
     @AutoClose
-    private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), CLOCK);
+    private final FabricStateReplica fabric = ReplicaFactory.open(new InMemoryReplicatedLog(), CLOCK);
 
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));

@@ -30,10 +30,11 @@ import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.keys.NodeKeyRotationController;
+import io.wgfabric.core.internal.leader.LeaderControlLoop;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.managers.LeaderControlLoop;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
@@ -72,7 +73,7 @@ class NodeExpiryAndRotationTest {
     private final InstantSource clock = () -> now;
 
     @AutoClose
-    private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), clock);
+    private final FabricStateReplica fabric = ReplicaFactory.open(new InMemoryReplicatedLog(), clock);
 
     private final NodePresenceTracker presence = new NodePresenceTracker(clock);
     private final LeaderControlLoop controller = new LeaderControlLoop(fabric, log(), presence, clock);
@@ -277,7 +278,7 @@ class NodeExpiryAndRotationTest {
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
                 new PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
 
-        advanceWithHeartbeats(LeaderControlLoop.PHASE_TIMEOUT.multipliedBy(3), 1, 3);
+        advanceWithHeartbeats(NodeKeyRotationController.PHASE_TIMEOUT.multipliedBy(3), 1, 3);
         assertEquals(KeyRotationPhase.MOVE_OUT, phase());
 
         advanceWithHeartbeats(NodeKeyRotationController.SKIP_AFTER.minusSeconds(1), 1, 5);
@@ -467,7 +468,7 @@ class NodeExpiryAndRotationTest {
         advance(Duration.ofSeconds(1));
         assertEquals(KeyRotationPhase.MOVE_OUT, phase());
 
-        now = now.plus(LeaderControlLoop.DRAIN_DELAY);
+        now = now.plus(NodeKeyRotationController.DRAIN_DELAY);
         controller.tick();
 
         assertEquals(KeyRotationPhase.REKEY_MAIN, phase());

@@ -12,6 +12,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandSubmitter;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.services.ServiceCommands.SetService;
@@ -36,7 +37,7 @@ class ServiceReplicaControllerTest {
     private final InstantSource clock = () -> now;
 
     @AutoClose
-    private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), clock);
+    private final FabricStateReplica fabric = ReplicaFactory.open(new InMemoryReplicatedLog(), clock);
 
     private NodePresenceTracker presence;
     private ServiceReplicaController controller;

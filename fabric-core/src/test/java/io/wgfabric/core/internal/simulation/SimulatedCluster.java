@@ -1,10 +1,11 @@
 package io.wgfabric.core.internal.simulation;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.FabricStateMachine;
+import io.wgfabric.core.internal.state.ApplyResult;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.core.internal.state.FabricStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class SimulatedCluster {
      * encoded outcome to {@code client} whenever it applies the entry.
      */
     record LogEntry(CommandEnvelope envelope, Bytes fingerprint, String proposer, Consumer<byte[]> client) {
-        FabricStateMachine.ApplyResult applyTo(FabricState state) {
+        ApplyResult applyTo(FabricState state) {
             return FabricStateMachine.apply(state, envelope, fingerprint);
         }
     }
@@ -63,8 +64,8 @@ final class SimulatedCluster {
     }
 
     void commit(byte[] command, String proposer, Consumer<byte[]> client) {
-        CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
-        LogEntry entry = new LogEntry(envelope, StateCodec.fingerprint(envelope), proposer, client);
+        CommandEnvelope envelope = CommandCodec.decode(command);
+        LogEntry entry = new LogEntry(envelope, CommandCodec.fingerprint(envelope), proposer, client);
         log.add(entry);
         checker.checkCommitted(entry, now);
     }

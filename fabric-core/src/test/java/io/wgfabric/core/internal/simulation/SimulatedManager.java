@@ -8,12 +8,13 @@ import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.machine.CommandCodec;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.simulation.SimulatedCluster.LogEntry;
+import io.wgfabric.core.internal.state.ApplyResult;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.core.internal.state.FabricStateMachine;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,14 +64,14 @@ final class SimulatedManager {
         Instant fallback = command instanceof BootstrapCluster ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
         Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
         CommandEnvelope envelope = new CommandEnvelope(time, clock.uptime(), id, actor, request, command);
-        cluster.network.send(() -> cluster.commit(StateCodec.encode(envelope), id, client));
+        cluster.network.send(() -> cluster.commit(CommandCodec.encode(envelope), id, client));
     }
 
     /** Applies the next committed entries, at most {@code limit}. */
     void apply(int limit) {
         for (int i = 0; i < limit && appliedIndex < cluster.commitIndex(); i++) {
             LogEntry entry = cluster.entryAt(++appliedIndex);
-            FabricStateMachine.ApplyResult result = entry.applyTo(state);
+            ApplyResult result = entry.applyTo(state);
             cluster.checker.checkApplied(id, appliedIndex, result);
             setState(result.state());
             if (entry.proposer().equals(id)) {

@@ -50,19 +50,19 @@ class SimulationMutationTest {
         return Stream.of(
                 mutant(
                         "request ID is ignored",
-                        CORE + "state/FabricStateMachine.java",
+                        CORE + "machine/FabricStateMachine.java",
                         "if (stored != null) {",
                         "if (stored != null && stored.outcome() == null) {",
                         "was applied twice"),
                 mutant(
                         "audit entry depends on the process",
-                        CORE + "state/FabricStateMachine.java",
+                        CORE + "machine/FabricStateMachine.java",
                         "CommandRegistry.name(envelope.command()),",
                         "CommandRegistry.name(envelope.command()) + System.identityHashCode(tx),",
                         "diverged"),
                 mutant(
                         "audit hash omits the previous entry",
-                        CORE + "audit/AuditLogHashChain.java",
+                        CORE + "state/AuditLogHashChain.java",
                         "hash(lastHash, number, next)",
                         "hash(INITIAL_HASH, number, next)",
                         "audit chain is broken"),
@@ -74,13 +74,13 @@ class SimulationMutationTest {
                         "exceeded its use limit"),
                 mutant(
                         "leased address stays free",
-                        CORE + "ipam/AddressAllocator.java",
+                        CORE + "state/AddressAllocator.java",
                         "queueWithout(address), free.minus(address));",
                         "queueWithout(address), free);",
                         "is assigned to two nodes"),
                 mutant(
                         "restore loses the address holds",
-                        CORE + "ipam/AddressAllocator.java",
+                        CORE + "state/AddressAllocator.java",
                         "new AddressAllocator(addressPools, leases, holds,",
                         "new AddressAllocator(addressPools, leases, TreePMap.empty(),",
                         "restored a different state"),

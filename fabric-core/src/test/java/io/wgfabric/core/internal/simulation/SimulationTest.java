@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.state.CommandRegistry;
+import io.wgfabric.core.internal.machine.CommandRegistry;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import java.util.Set;

@@ -4,7 +4,6 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;

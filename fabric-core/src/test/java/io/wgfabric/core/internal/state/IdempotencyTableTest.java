@@ -13,8 +13,9 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.RequestId;
-import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.FabricStateMachine;
 import io.wgfabric.core.internal.state.IdempotencyTable.RequestKey;
 import java.time.Instant;
 import java.util.List;
@@ -83,7 +84,7 @@ class IdempotencyTableTest {
 
         CommandEnvelope second = TestStateMachine.envelope(
                 START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, NodeRole.PEER, 1));
-        FabricStateMachine.ApplyResult rejected = apply(before, second);
+        ApplyResult rejected = apply(before, second);
         assertSame(ProblemType.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
         assertSame(before, rejected.state(), "the state must be unchanged so that the request ID can be retried");
         assertEquals(firstOutcome, apply(before, first).outcome());
@@ -96,7 +97,7 @@ class IdempotencyTableTest {
         assertInstanceOf(CommandOutcome.Accepted.class, apply(before, later).outcome());
     }
 
-    private static FabricStateMachine.ApplyResult apply(FabricState state, CommandEnvelope envelope) {
-        return FabricStateMachine.apply(state, envelope, StateCodec.fingerprint(envelope));
+    private static ApplyResult apply(FabricState state, CommandEnvelope envelope) {
+        return FabricStateMachine.apply(state, envelope, CommandCodec.fingerprint(envelope));
     }
 }

@@ -34,7 +34,6 @@ import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
-import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
@@ -63,6 +62,8 @@ import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.FabricStateMachine;
 import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
 import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
@@ -189,19 +190,19 @@ class MalformedCommandTest {
     }
 
     private static void applyWithoutEachField(TestStateMachine machine, CommandEnvelope envelope) {
-        JsonNode root = Json.mapper().readTree(StateCodec.encode(envelope));
+        JsonNode root = Json.mapper().readTree(CommandCodec.encode(envelope));
         List<byte[]> mutants = new ArrayList<>();
         for (Runnable mutation : fieldRemovals(root)) {
             mutation.run();
             mutants.add(Json.mapper().writeValueAsBytes(root));
-            ((ObjectNode) root).setAll((ObjectNode) Json.mapper().readTree(StateCodec.encode(envelope)));
+            ((ObjectNode) root).setAll((ObjectNode) Json.mapper().readTree(CommandCodec.encode(envelope)));
         }
         assertTrue(mutants.size() > 3);
         for (byte[] bytes : mutants) {
             try {
-                CommandEnvelope decoded = StateCodec.decodeEnvelope(bytes);
+                CommandEnvelope decoded = CommandCodec.decode(bytes);
                 assertDoesNotThrow(
-                        () -> FabricStateMachine.apply(machine.state, decoded, StateCodec.fingerprint(decoded)),
+                        () -> FabricStateMachine.apply(machine.state, decoded, CommandCodec.fingerprint(decoded)),
                         decoded.toString());
             } catch (CodecException e) {
                 assertTrue(String.valueOf(e.getMessage()).startsWith("cannot decode"));

@@ -12,7 +12,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.AuditEntry;
-import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;

@@ -41,6 +41,8 @@ import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
 import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
 import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
+import io.wgfabric.core.internal.machine.CommandCodec;
+import io.wgfabric.core.internal.machine.FabricStateMachine;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
@@ -106,9 +108,8 @@ public final class TestStateMachine {
 
     /** Applies a command after encoding and decoding it, as if it came from the Raft log. */
     public CommandOutcome apply(CommandEnvelope envelope) {
-        CommandEnvelope decoded = StateCodec.decodeEnvelope(StateCodec.encode(envelope));
-        FabricStateMachine.ApplyResult result =
-                FabricStateMachine.apply(state, decoded, StateCodec.fingerprint(decoded));
+        CommandEnvelope decoded = CommandCodec.decode(CommandCodec.encode(envelope));
+        ApplyResult result = FabricStateMachine.apply(state, decoded, CommandCodec.fingerprint(decoded));
         state = result.state();
         return StateCodec.decodeOutcome(StateCodec.encode(result.outcome()));
     }

@@ -8,6 +8,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
 
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.core.internal.cluster.Backup;
 import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.FabricState;
@@ -60,6 +61,6 @@ public final class BackupResource {
     }
 
     private byte[] seal(FabricState state) {
-        return context.keyring().backup(state, context.clock().instant());
+        return Backup.seal(state, context.keyring(), context.clock().instant());
     }
 }

@@ -2,8 +2,8 @@ package io.wgfabric.manager.internal.flows;
 
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.internal.nodes.NodeTable;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
+import io.wgfabric.core.internal.state.NodeTable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -7,9 +7,11 @@ import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.client.internal.identity.OperatorCredentialFile;
+import io.wgfabric.core.internal.cluster.BootstrapCommandFactory;
 import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
@@ -45,8 +47,8 @@ final class ClusterBootstrap {
         SecretCipher sealer = new SecretCipher(sealingKey);
         OperatorCredential admin = OperatorCredential.generate();
         Operator operator = new Operator(admin.id(), "admin", OperatorRole.ADMIN, admin.hash());
-        BootstrapCluster bootstrap = ClusterKeyring.bootstrap(cluster, pools, sealer, operator, clock.instant());
-        try (FabricStateReplica scratch = FabricStateReplica.open(new InMemoryReplicatedLog(), clock)) {
+        BootstrapCluster bootstrap = BootstrapCommandFactory.create(cluster, pools, sealer, operator, clock.instant());
+        try (FabricStateReplica scratch = ReplicaFactory.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
             return new ClusterBootstrap(admin, bootstrap, BootstrapManagerIdentity.prepare(keyring, clock));

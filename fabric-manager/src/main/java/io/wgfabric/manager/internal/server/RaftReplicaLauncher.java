@@ -6,6 +6,7 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
@@ -62,7 +63,7 @@ public final class RaftReplicaLauncher {
                 authorizer::accessOf,
                 authorizer::isAllowedSource);
         addressBook.setSharedChannel(!environment.logFactory().usesReplicationPort());
-        FabricStateReplica fabric = FabricStateReplica.open(
+        FabricStateReplica fabric = ReplicaFactory.open(
                 environment.logFactory().open(config), environment.clock(), environment.featureLevel());
         replica = fabric;
         clock.set(fabric.clock());

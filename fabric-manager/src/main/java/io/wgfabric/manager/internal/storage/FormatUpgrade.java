@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.storage;
 
 import io.wgfabric.core.internal.codec.CodecException;
-import io.wgfabric.core.internal.replica.OfflineStateLoader;
+import io.wgfabric.core.internal.machine.OfflineStateLoader;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.StorageFormat;

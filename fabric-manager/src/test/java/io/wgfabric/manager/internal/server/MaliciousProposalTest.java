@@ -10,7 +10,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.RaftRole;
-import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.machine.CommandCodec;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +35,7 @@ class MaliciousProposalTest extends ClusterTestBase {
     }
 
     private static byte[] revokeTokenEntry(String requestId, String claimedManager) {
-        return StateCodec.encode(new CommandEnvelope(
+        return CommandCodec.encode(new CommandEnvelope(
                 Instant.EPOCH,
                 Instant.EPOCH,
                 claimedManager,

@@ -27,6 +27,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.MemberAccess;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
@@ -50,8 +51,7 @@ import org.junit.jupiter.api.Test;
 class ReplicationAuthorizerTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
-    private final FabricStateReplica fabric =
-            FabricStateReplica.open(new InMemoryReplicatedLog(), InstantSource.system());
+    private final FabricStateReplica fabric = ReplicaFactory.open(new InMemoryReplicatedLog(), InstantSource.system());
     private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer(fabric::view);
     private int requests;
 

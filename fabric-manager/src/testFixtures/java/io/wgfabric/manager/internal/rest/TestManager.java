@@ -19,6 +19,7 @@ import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.core.internal.cluster.BootstrapCommandFactory;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.configs.NetmapPublisher;
@@ -28,6 +29,7 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.keys.SealingKeyRotation;
 import io.wgfabric.core.internal.keys.SigningKeyRotation;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeJoinService;
@@ -117,10 +119,10 @@ public final class TestManager implements AutoCloseable {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         SecretCipher sealer = new SecretCipher(sealingKey);
-        FabricStateReplica fabric = FabricStateReplica.open(log, clock);
+        FabricStateReplica fabric = ReplicaFactory.open(log, clock);
         Operator first = new Operator(operator.id(), "first", role, operator.hash());
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
-        submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
+        submit(fabric, BootstrapCommandFactory.create(cluster, pools, sealer, first, clock.instant()));
         ManagerEncryptionKey encryptionKey = ManagerEncryptionKey.generate();
         Function<FabricStateView, Bytes> currentKey = view ->
                 Bytes.of(Objects.requireNonNullElse(SealingKeyRotation.unwrap(view, self, encryptionKey), sealingKey));

@@ -11,7 +11,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
-import io.wgfabric.core.internal.replica.OfflineStateLoader;
+import io.wgfabric.core.internal.machine.OfflineStateLoader;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;

@@ -24,6 +24,7 @@ import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;
+import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
 import java.nio.file.Path;
@@ -327,7 +328,7 @@ public abstract class ReplicatedLogContractTest {
                 // Each member alters only the command whose request ID names it.
                 ReplicatedLog log = CommandCorruptingLog.wrap(
                         cluster.newLog(id), command -> command.replace("corrupt-" + id, "altered"));
-                replicas.put(id, FabricStateReplica.open(log, InstantSource.system()));
+                replicas.put(id, ReplicaFactory.open(log, InstantSource.system()));
             }
             ReplicatedLog anyLog = Objects.requireNonNull(replicas.get("a")).log();
             awaitUntil(() -> anyLog.status().leader() != null

@@ -1,0 +1,137 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Provenance;
+import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.nodes.TagGrant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * The users, join rules and temporary tags of a cluster. Immutable.
+ *
+ * @param users by ID
+ * @param userNames the ID of the user with each name
+ */
+public record AccessTable(
+        TreePMap<String, User> users,
+        TreePMap<String, String> userNames,
+        List<StoredJoinRule> joinRules,
+        List<TagGrant> tagGrants) {
+    public static final AccessTable EMPTY = of(List.of(), List.of(), List.of());
+
+    public static AccessTable of(List<User> users, List<StoredJoinRule> joinRules, List<TagGrant> tagGrants) {
+        return new AccessTable(
+                users.stream().collect(TreePMap.toTreePMap(User::id, user -> user)),
+                users.stream().collect(TreePMap.toTreePMap(User::name, User::id)),
+                joinRules,
+                tagGrants);
+    }
+
+    public @Nullable User findUser(String idOrName) {
+        return users.get(userNames.getOrDefault(idOrName, idOrName));
+    }
+
+    /** Returns whether a credential is an admin's and cannot end without an admin's action. */
+    public boolean isPermanentAdmin(Operator operator) {
+        Stream<String> creators =
+                Stream.ofNullable(operator.provenance()).flatMap(provenance -> provenance.users().stream());
+        return operator.role() == OperatorRole.ADMIN
+                && operator.expires() == null
+                && Stream.concat(creators, Stream.ofNullable(operator.owner()))
+                        .flatMap(id -> Stream.ofNullable(users.get(id)))
+                        .allMatch(user -> user.isLocal() && user.suspension() == null);
+    }
+
+    /** Returns why a credential does not work, or null if the users on whom it depends have access. */
+    public @Nullable Message credentialProblem(Operator operator, @Nullable IdentityProvider provider) {
+        User owner = operator.owner() == null ? null : users.get(operator.owner());
+        Message problem = owner == null ? null : secretProblem(owner, provider);
+        if (problem == null && operator.provenance() != null) {
+            problem = creatorProblem(operator.provenance(), operator.role(), provider);
+        }
+        return problem == null
+                ? null
+                : MessageCode.CREATOR_HAS_NO_ACCESS.with("operator credential " + operator.name(), problem);
+    }
+
+    /**
+     * Returns why a secret that users have created does not work, or null if it does. Each of them may have kept a
+     * copy, so it must not grant what they have lost.
+     *
+     * @param role the role that the secret stands for
+     */
+    public @Nullable Message creatorProblem(
+            Provenance provenance, OperatorRole role, @Nullable IdentityProvider provider) {
+        for (String id : provenance.users()) {
+            User user = users.get(id);
+            Message problem = user == null ? null : secretProblem(user, provider);
+            if (problem != null) {
+                return problem;
+            }
+            if (user != null && id.equals(provenance.signedInUser()) && !user.hasRole(provider, role)) {
+                return MessageCode.USER_LACKS_ROLE.with(user.name(), role.text());
+            }
+        }
+        return null;
+    }
+
+    /** Unlike a node, a secret does not outlast a failed check, because it could make the user's access permanent. */
+    private static @Nullable Message secretProblem(User user, @Nullable IdentityProvider provider) {
+        Message problem = user.accountProblem(provider);
+        return problem == null && user.account() != null && user.account().state() != ProviderAccount.State.CONFIRMED
+                ? MessageCode.USER_IS_UNCONFIRMED.with(user.name())
+                : problem;
+    }
+
+    /** Returns the table with the user added, replacing any user with the same ID. */
+    public AccessTable plus(User user) {
+        AccessTable base = minus(users.getOrDefault(user.id(), user));
+        return new AccessTable(
+                base.users.plus(user.id(), user), base.userNames.plus(user.name(), user.id()), joinRules, tagGrants);
+    }
+
+    public AccessTable minus(User user) {
+        return new AccessTable(users.minus(user.id()), userNames.minus(user.name()), joinRules, tagGrants);
+    }
+
+    public AccessTable withJoinRules(List<StoredJoinRule> rules) {
+        return new AccessTable(users, userNames, List.copyOf(rules), tagGrants);
+    }
+
+    public Optional<TagGrant> findGrant(NodeId node, String tag) {
+        return tagGrants.stream()
+                .filter(grant -> grant.node().equals(node) && grant.tag().equals(tag))
+                .findFirst();
+    }
+
+    public AccessTable plusGrant(TagGrant grant) {
+        return new AccessTable(
+                users,
+                userNames,
+                joinRules,
+                Stream.concat(tagGrants.stream(), Stream.of(grant)).toList());
+    }
+
+    /** Returns the table without the node's grants for the matching tags. */
+    public AccessTable minusGrants(NodeId node, Predicate<String> tags) {
+        return new AccessTable(
+                users,
+                userNames,
+                joinRules,
+                tagGrants.stream()
+                        .filter(grant -> !grant.node().equals(node) || !tags.test(grant.tag()))
+                        .toList());
+    }
+}
