@@ -1,23 +1,45 @@
 package io.wgfabric.core.internal.audit;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.state.AuditClass;
+import io.wgfabric.core.internal.state.AuditClass.Effect;
 import io.wgfabric.core.internal.state.CommandDefinition;
-import io.wgfabric.core.internal.state.PermissionChecker;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.StateTransaction;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The commands for the audit log. */
 public final class AuditCommands {
-    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(define(
-            "record-rejection/1", RecordRejection.class, c -> system(c.subject()), PermissionChecker::recordRejection));
+    public static final List<CommandDefinition<?>> DEFINITIONS =
+            List.of(define("record-rejection/1", RecordRejection.class)
+                    .permission(c -> system(c.subject()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    // The entry names the senders and their outcome, because "accepted" would read as a success.
+                    .audit(new AuditClass<RecordRejection>(
+                            (_, _) -> true,
+                            Effect.CHANGES_SUBJECT,
+                            RecordRejection::caller,
+                            c -> c.reason().slug()))
+                    .handler(AuditCommands::recordRejection));
 
     private AuditCommands() {}
+
+    private static CommandHandlerResult recordRejection(StateTransaction tx, RecordRejection command) {
+        tx.events.add(new Event.RejectionRecorded());
+        return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count());
+    }
 
     /**
      * Adds an audit entry for rejected API requests. It covers requests that never reached the Raft log.

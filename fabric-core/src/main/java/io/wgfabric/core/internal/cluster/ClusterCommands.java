@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.cluster;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.anyRole;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.anyRole;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
@@ -11,8 +11,10 @@ import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -20,21 +22,27 @@ import java.util.SortedMap;
 /** The commands for the cluster as a whole. */
 public final class ClusterCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "bootstrap-cluster/1",
-                    BootstrapCluster.class,
-                    c -> system(c.cluster()),
-                    ClusterLifecycleHandler::bootstrap),
-            define(
-                    "set-time/1",
-                    SetTime.class,
-                    c -> admins("time"),
-                    (tx, envelope, c) -> ClusterLifecycleHandler.setTime(tx, envelope)),
-            define(
-                    "download-backup/1",
-                    DownloadBackup.class,
-                    c -> anyRole("backup"),
-                    (tx, c) -> CommandHandlerResult.accepted("backup")));
+            define("bootstrap-cluster/1", BootstrapCluster.class)
+                    .permission(c -> system(c.cluster()).with(Option.BEFORE_BOOTSTRAP))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(ClusterLifecycleHandler::bootstrap),
+            define("set-time/1", SetTime.class)
+                    .permission(_ -> admins("time"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .envelopeHandler((tx, envelope, _) -> ClusterLifecycleHandler.setTime(tx, envelope)),
+            define("download-backup/1", DownloadBackup.class)
+                    .permission(_ -> anyRole("backup"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler((_, _) -> CommandHandlerResult.accepted("backup")));
 
     private ClusterCommands() {}
 

@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.devices;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -12,8 +12,11 @@ import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.gateways.GatewayGuard;
+import io.wgfabric.core.internal.state.AuditClass;
+import io.wgfabric.core.internal.state.AuditClass.Effect;
 import io.wgfabric.core.internal.state.CommandDefinition;
-import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -22,23 +25,41 @@ import org.jspecify.annotations.Nullable;
 /** The commands for devices and gateways. */
 public final class DeviceCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "set-gateways/1",
-                    SetGateways.class,
-                    c -> admins("gateways").allowingManagers(),
-                    DeviceHandler::setGateways),
-            define(
-                    "add-device/1",
-                    AddDevice.class,
-                    c -> new PermissionRequirement(c.device().id(), null, true, true),
-                    DeviceHandler::add),
-            define("renew-device/1", RenewDevice.class, c -> operators(c.device()), DeviceHandler::renew),
-            define(
-                    "import-server/1",
-                    ImportServer.class,
-                    c -> admins("gateways").allowingManagers(),
-                    ServerImportHandler::importServer),
-            define("move-devices/1", MoveDevices.class, c -> system(c.gateway()), DeviceHandler::move));
+            define("set-gateways/1", SetGateways.class)
+                    .permission(_ -> admins("gateways").with(Option.MANAGERS))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(GatewayGuard.keepingDevicesUnless((_, c) -> c.force(), DeviceHandler::setGateways)),
+            define("add-device/1", AddDevice.class)
+                    .permission(c -> operators(c.device().id()).with(Option.TOKENS))
+                    .assignsTags(c -> c.device().tags())
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.main(Effect.ADDS_NODE))
+                    .handler(DeviceHandler::add),
+            define("renew-device/1", RenewDevice.class)
+                    .permission(c -> operators(c.device()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(DeviceHandler::renew),
+            define("import-server/1", ImportServer.class)
+                    .permission(_ -> admins("gateways").with(Option.MANAGERS))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.main(Effect.IMPORTS_DEVICES))
+                    .handler(GatewayGuard.keepingDevices(ServerImportHandler::importServer)),
+            define("move-devices/1", MoveDevices.class)
+                    .permission(c -> system(c.gateway()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(DeviceHandler::move));
 
     private DeviceCommands() {}
 

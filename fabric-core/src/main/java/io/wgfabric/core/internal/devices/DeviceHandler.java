@@ -23,28 +23,21 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.api.nodes.NodePublicKeys;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
-import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
 import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
 import io.wgfabric.core.internal.devices.DeviceCommands.RenewDevice;
 import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
 import io.wgfabric.core.internal.gateways.GatewayAssigner;
-import io.wgfabric.core.internal.gateways.GatewaySet;
 import io.wgfabric.core.internal.identity.NodeOwnerHandler;
 import io.wgfabric.core.internal.identity.UserHandler;
 import io.wgfabric.core.internal.ipam.AddressAllocationHandler;
 import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
 import io.wgfabric.core.internal.membership.NameGuard;
 import io.wgfabric.core.internal.nodes.JoinHandler;
-import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
-import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
-import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
 import io.wgfabric.core.internal.state.ArgumentValidator;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
-import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.Rejections;
 import io.wgfabric.core.internal.state.SecretNames;
 import io.wgfabric.core.internal.state.StateTransaction;
@@ -55,7 +48,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -110,33 +102,6 @@ public final class DeviceHandler {
             }
         }
         return null;
-    }
-
-    /** Returns why an accepted command must be undone to keep the existing devices working, or null. */
-    public static @Nullable Message checkGatewayChange(FabricState before, StateTransaction tx, Command command) {
-        // Quarantine, token revocation and expiry always succeed.
-        boolean checked = (command instanceof SetGateways set && !set.force())
-                || command instanceof ImportServer
-                || command instanceof AdvertiseRoutes
-                || command instanceof SetHub
-                || (command instanceof RemoveNode && tx.actor.kind() != Actor.Kind.SYSTEM);
-        GatewaySettings previous =
-                before.cluster() == null ? null : before.cluster().gateways();
-        GatewaySettings next = gatewaySettings(tx);
-        if (!checked || previous == null || next == null) {
-            return null;
-        }
-        GatewaySet after = GatewaySet.of(next, tx.nodes().values());
-        Optional<Node> removedManager = command instanceof RemoveNode removal
-                ? before.find(removal.node()).filter(Node::isManager)
-                : Optional.empty();
-        return GatewaySet.of(previous, before.nodeTable().byId().values())
-                .findRegression(after)
-                .map(reason -> MessageCode.GATEWAY_CHANGE_NEEDS_FORCE.with(reason, after.names(), next.port()))
-                .map(error -> removedManager
-                        .map(manager -> MessageCode.GATEWAY_REPLACEMENT_NEEDS_QUARANTINE.with(error, manager.name()))
-                        .orElse(error))
-                .orElse(null);
     }
 
     private static long countDevices(StateTransaction tx) {

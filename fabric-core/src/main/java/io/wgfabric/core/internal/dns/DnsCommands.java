@@ -1,13 +1,14 @@
 package io.wgfabric.core.internal.dns;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
 
 import io.wgfabric.api.dns.DnsName;
 import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import java.util.List;
 import java.util.Objects;
@@ -16,12 +17,20 @@ import org.jspecify.annotations.Nullable;
 /** The commands for DNS. */
 public final class DnsCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "change-dns/1",
-                    ChangeDns.class,
-                    c -> c.domain() == null ? operators("dns") : admins("dns"),
-                    DnsHandler::change),
-            define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream));
+            define("change-dns/1", ChangeDns.class)
+                    .permission(c -> c.domain() == null ? operators("dns") : admins("dns"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(DnsHandler::change),
+            define("set-dns-upstream/1", SetDnsUpstream.class)
+                    .permission(_ -> admins("dns"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(DnsHandler::setUpstream));
 
     private DnsCommands() {}
 

@@ -1,10 +1,11 @@
 package io.wgfabric.core.internal.identity;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.anyRole;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.anyRole;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.users;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -17,8 +18,10 @@ import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,53 +34,161 @@ import org.jspecify.annotations.Nullable;
 /** The commands for users, credentials and sign-ins. */
 public final class IdentityCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "create-operator/1",
-                    CreateOperator.class,
-                    c -> admins(c.operator().id()).allowingManagers(),
-                    OperatorCredentialHandler::create),
-            define(
-                    "revoke-operator/1",
-                    RevokeOperator.class,
-                    c -> admins(c.operator()),
-                    OperatorCredentialHandler::revoke),
-            define(
-                    "record-credential-use/1",
-                    RecordCredentialUse.class,
-                    c -> system(c.operator()),
-                    OperatorCredentialHandler::recordUse),
-            define(
-                    "open-session/1",
-                    OpenSession.class,
-                    c -> anyRole("web-ui"),
-                    (tx, c) -> CommandHandlerResult.accepted("web-ui")),
-            define(
-                    "set-identity-provider/1",
-                    SetIdentityProvider.class,
-                    c -> admins("identity-provider"),
-                    OperatorCredentialHandler::setProvider),
-            define(
-                    "set-identity-provider-with-secret/1",
-                    SetIdentityProviderWithSecret.class,
-                    c -> admins("identity-provider"),
-                    OperatorCredentialHandler::setProviderWithSecret),
-            define("set-join-rules/1", SetJoinRules.class, c -> admins("join-rules"), EnrollmentHandler::setJoinRules),
-            define("admit-workload/1", AdmitWorkload.class, c -> system(c.token()), EnrollmentHandler::admitWorkload),
-            define("enroll-node/1", EnrollNode.class, c -> system(c.token()), EnrollmentHandler::enrollNode),
-            define("sign-in-user/1", SignInUser.class, c -> system(c.user()), UserHandler::signIn),
-            define("renew-sign-in/1", RenewSignIn.class, c -> system(c.node()), NodeOwnerHandler::renewSignIn),
-            define("expire-sign-in/1", ExpireSignIn.class, c -> system(c.node()), NodeOwnerHandler::expireSignIn),
-            define("recheck-users/1", RecheckUsers.class, c -> system("users"), UserHandler::recheck),
-            define("suspend-user/1", SuspendUser.class, c -> admins(c.user()), UserHandler::suspend),
-            define("resume-user/1", ResumeUser.class, c -> admins(c.user()), UserHandler::resume),
-            define("link-user/1", LinkUser.class, c -> admins(c.user()), UserHandler::link),
-            define("remove-user/1", RemoveUser.class, c -> admins(c.user()), UserHandler::remove),
-            define("restore-user/1", RestoreUser.class, c -> admins(c.user()), UserHandler::restore),
-            define("rename-user/1", RenameUser.class, c -> admins(c.user()), UserHandler::rename),
-            define("set-user-groups/1", SetUserGroups.class, c -> operators(c.user()), UserHandler::setGroups),
+            define("create-operator/1", CreateOperator.class)
+                    .permission(c -> admins(c.operator().id()).with(Option.MANAGERS))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(OperatorCredentialHandler::create),
+            define("revoke-operator/1", RevokeOperator.class)
+                    .permission(c -> admins(c.operator()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(OperatorCredentialHandler::revoke),
+            define("record-credential-use/1", RecordCredentialUse.class)
+                    .permission(c -> system(c.operator()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(OperatorCredentialHandler::recordUse),
+            define("open-session/1", OpenSession.class)
+                    .permission(_ -> anyRole("web-ui"))
+                    .tagLimit((_, _, _) -> true)
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler((_, _) -> CommandHandlerResult.accepted("web-ui")),
+            define("set-identity-provider/1", SetIdentityProvider.class)
+                    .permission(_ -> admins("identity-provider"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(OperatorCredentialHandler::setProvider),
+            define("set-identity-provider-with-secret/1", SetIdentityProviderWithSecret.class)
+                    .permission(_ -> admins("identity-provider"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(OperatorCredentialHandler::setProviderWithSecret),
+            define("set-join-rules/1", SetJoinRules.class)
+                    .permission(_ -> admins("join-rules"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(EnrollmentHandler::setJoinRules),
+            define("admit-workload/1", AdmitWorkload.class)
+                    .permission(c -> system(c.token()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(EnrollmentHandler::admitWorkload),
+            define("enroll-node/1", EnrollNode.class)
+                    .permission(c -> users(c.token()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(EnrollmentHandler::enrollNode),
+            define("sign-in-user/1", SignInUser.class)
+                    .permission(c -> users(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::signIn),
+            define("renew-sign-in/1", RenewSignIn.class)
+                    .permission(c -> users(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeOwnerHandler::renewSignIn),
+            define("expire-sign-in/1", ExpireSignIn.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeOwnerHandler::expireSignIn),
+            define("recheck-users/1", RecheckUsers.class)
+                    .permission(_ -> system("users"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.routineIf((tx, _) -> tx.events.isEmpty()))
+                    .handler(UserHandler::recheck),
+            define("suspend-user/1", SuspendUser.class)
+                    .permission(c -> admins(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::suspend),
+            define("resume-user/1", ResumeUser.class)
+                    .permission(c -> admins(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::resume),
+            define("link-user/1", LinkUser.class)
+                    .permission(c -> admins(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::link),
+            define("remove-user/1", RemoveUser.class)
+                    .permission(c -> admins(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::remove),
+            define("restore-user/1", RestoreUser.class)
+                    .permission(c -> admins(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::restore),
+            define("rename-user/1", RenameUser.class)
+                    .permission(c -> admins(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::rename),
+            define("set-user-groups/1", SetUserGroups.class)
+                    .permission(c -> operators(c.user()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(UserHandler::setGroups),
             // An operator could otherwise give a node of their own the access of any user.
-            define("set-node-owner/1", SetNodeOwner.class, c -> admins(c.node()), NodeOwnerHandler::setOwner),
-            define("set-node-expiry/1", SetNodeExpiry.class, c -> operators(c.node()), NodeOwnerHandler::setExpiry));
+            define("set-node-owner/1", SetNodeOwner.class)
+                    .permission(c -> admins(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeOwnerHandler::setOwner),
+            define("set-node-expiry/1", SetNodeExpiry.class)
+                    .permission(c -> operators(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeOwnerHandler::setExpiry));
 
     private IdentityCommands() {}
 

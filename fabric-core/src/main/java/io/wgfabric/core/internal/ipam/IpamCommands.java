@@ -1,37 +1,51 @@
 package io.wgfabric.core.internal.ipam;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
 import java.util.List;
 import java.util.Objects;
 
 /** The commands for address pools and reservations. */
 public final class IpamCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define("add-pool/1", AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
+            define("add-pool/1", AddPool.class)
+                    .permission(c -> admins(c.pool()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(AddressAllocationHandler::addPool),
             // A manager can add a pool by importing a server, so it can also undo that.
-            define(
-                    "remove-pool/1",
-                    RemovePool.class,
-                    c -> admins(c.pool()).allowingManagers(),
-                    AddressAllocationHandler::removePool),
-            define(
-                    "reserve-address/1",
-                    ReserveAddress.class,
-                    c -> operators(c.address()),
-                    AddressAllocationHandler::reserve),
-            define(
-                    "release-address/1",
-                    ReleaseAddress.class,
-                    c -> operators(c.address()),
-                    AddressAllocationHandler::release));
+            define("remove-pool/1", RemovePool.class)
+                    .permission(c -> admins(c.pool()).with(Option.MANAGERS))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(AddressAllocationHandler::removePool),
+            define("reserve-address/1", ReserveAddress.class)
+                    .permission(c -> operators(c.address()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(AddressAllocationHandler::reserve),
+            define("release-address/1", ReleaseAddress.class)
+                    .permission(c -> operators(c.address()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(AddressAllocationHandler::release));
 
     private IpamCommands() {}
 

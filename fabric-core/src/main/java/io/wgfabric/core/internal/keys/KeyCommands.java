@@ -1,11 +1,12 @@
 package io.wgfabric.core.internal.keys;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operatorsOrSelf;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.self;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.KeyRotationPhase;
@@ -14,7 +15,10 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.InterfaceSlot;
 import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
+import io.wgfabric.core.internal.state.TagLimit;
 import io.wgfabric.protocol.internal.SigningKeyNames;
 import java.util.List;
 import java.util.Objects;
@@ -24,33 +28,56 @@ import org.jspecify.annotations.Nullable;
 /** The commands for key rotations. */
 public final class KeyCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "rotate-node-key/1",
-                    RotateNodeKey.class,
-                    c -> operatorsOrSelf(c.node()),
-                    KeyRotationHandler::rotate),
-            define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
-            define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
-            define(
-                    "rotate-signing-key/1",
-                    RotateSigningKey.class,
-                    c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
-                    SigningKeyHandler::rotate),
-            define(
-                    "activate-signing-key/1",
-                    ActivateSigningKey.class,
-                    c -> system(SigningKeyNames.keyName(c.key(), c.generation())),
-                    SigningKeyHandler::activate),
-            define(
-                    "retire-signing-key/1",
-                    RetireSigningKey.class,
-                    c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
-                    SigningKeyHandler::retire),
-            define(
-                    "rotate-sealing-key/1",
-                    RotateSealingKey.class,
-                    c -> admins("sealing-key-" + c.generation()),
-                    SealingKeyHandler::rotate));
+            define("rotate-node-key/1", RotateNodeKey.class)
+                    .permission(c -> operators(c.node()).with(Option.SELF))
+                    .tagLimit(TagLimit.onNode(RotateNodeKey::node))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.routineIf(
+                            (tx, _) -> tx.actor.kind() == Actor.Kind.PEER || tx.actor.kind() == Actor.Kind.MANAGER))
+                    .handler(KeyRotationHandler::rotate),
+            define("publish-key/1", PublishKey.class)
+                    .permission(c -> self(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(KeyRotationHandler::publish),
+            define("advance-rotation/1", AdvanceRotation.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(KeyRotationHandler::advance),
+            define("rotate-signing-key/1", RotateSigningKey.class)
+                    .permission(c -> admins(SigningKeyNames.keyName(c.key(), c.generation())))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(SigningKeyHandler::rotate),
+            define("activate-signing-key/1", ActivateSigningKey.class)
+                    .permission(c -> system(SigningKeyNames.keyName(c.key(), c.generation())))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(SigningKeyHandler::activate),
+            define("retire-signing-key/1", RetireSigningKey.class)
+                    .permission(c -> admins(SigningKeyNames.keyName(c.key(), c.generation())))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(SigningKeyHandler::retire),
+            define("rotate-sealing-key/1", RotateSealingKey.class)
+                    .permission(c -> admins("sealing-key-" + c.generation()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(SealingKeyHandler::rotate));
 
     private KeyCommands() {}
 

@@ -12,6 +12,7 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.AuditLogHashChain;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +47,7 @@ public final class ChangeFeed {
         }
         long last = Math.min(chain.count(), cursor.entry() + MAX_ENTRIES);
         List<AuditEntry> entries = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
-                .filter(entry -> entry.outcome().equals("accepted"))
+                .filter(entry -> entry.outcome().equals(AuditClass.ACCEPTED))
                 .toList();
         if (entries.stream().anyMatch(ChangeFeed::mayOmitSideEffects)) {
             return Optional.of(missed);
@@ -61,13 +62,13 @@ public final class ChangeFeed {
 
     private static Stream<ChangeEvent> events(AuditEntry entry, FabricStateView view) {
         String subject = entry.subject();
-        return switch (entry.action()) {
-            case "create-token" -> Stream.of(new ChangeEvent.TokenCreated(new TokenId(subject)));
-            case "revoke-token" -> Stream.of(new ChangeEvent.TokenRevoked(new TokenId(subject)));
-            case "join-node", "add-device" -> joinEvents(new NodeId(subject), entry.actor());
-            case "import-server" -> importEvents(entry, view);
-            case "remove-node" -> Stream.of(new ChangeEvent.NodeRemoved(new NodeId(subject)));
-            default ->
+        return switch (CommandRegistry.effectOf(entry.action())) {
+            case CREATES_TOKEN -> Stream.of(new ChangeEvent.TokenCreated(new TokenId(subject)));
+            case REVOKES_TOKEN -> Stream.of(new ChangeEvent.TokenRevoked(new TokenId(subject)));
+            case ADDS_NODE -> joinEvents(new NodeId(subject), entry.actor());
+            case IMPORTS_DEVICES -> importEvents(entry, view);
+            case REMOVES_NODE -> Stream.of(new ChangeEvent.NodeRemoved(new NodeId(subject)));
+            case CHANGES_SUBJECT ->
                 NodeId.isValid(subject) ? Stream.of(new ChangeEvent.NodeChanged(new NodeId(subject))) : Stream.empty();
         };
     }
@@ -93,7 +94,7 @@ public final class ChangeFeed {
     private static boolean mayOmitSideEffects(AuditEntry entry) {
         return entry.omittedValues() > 0
                 && !NodeId.isValid(entry.subject())
-                && !entry.action().equals("import-server")
+                && CommandRegistry.effectOf(entry.action()) != AuditClass.Effect.IMPORTS_DEVICES
                 && entry.changes().stream().anyMatch(change -> change.name() != null);
     }
 

@@ -8,27 +8,16 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.AuditEntry;
-import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.audit.StateDiff;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
-import io.wgfabric.core.internal.devices.DeviceHandler;
-import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
-import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
 import io.wgfabric.core.internal.identity.OperatorCredentialHandler;
-import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
-import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
-import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
-import io.wgfabric.core.internal.nodes.NodeCommands.SetIpv6;
-import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
-import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
-import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
-import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
+import io.wgfabric.core.internal.managers.FeatureLevelUpgradeHandler;
 import io.wgfabric.core.internal.routes.TagRouteHandler;
-import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
 import io.wgfabric.core.internal.state.ApplyResult;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.AuditLogHashChain;
+import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
 import io.wgfabric.core.internal.state.FabricState;
@@ -36,6 +25,7 @@ import io.wgfabric.core.internal.state.IdempotencyTable;
 import io.wgfabric.core.internal.state.PermissionChecker;
 import io.wgfabric.core.internal.state.StateTransaction;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,17 +59,22 @@ public final class FabricStateMachine {
             // A retry must return the original outcome, so reject the command if its outcome cannot be stored.
             return rejectWithoutRecording(state, ProblemType.TOO_MANY_REQUESTS, MessageCode.TOO_MANY_REQUESTS);
         }
+        return execute(CommandRegistry.definitionOf(envelope.command()), state, envelope, fingerprint, time, uptime);
+    }
+
+    /** Decides on a new command, and records its outcome and audit entry. */
+    private static <C extends Command> ApplyResult execute(
+            CommandDefinition<C> definition,
+            FabricState state,
+            CommandEnvelope envelope,
+            Bytes fingerprint,
+            Instant time,
+            Instant uptime) {
+        C command = definition.type().cast(envelope.command());
         StateTransaction tx = new StateTransaction(state, state.revision().next(), time, envelope.actor());
-        CommandHandlerResult result = PermissionChecker.check(
-                tx, envelope.actor(), envelope.command(), CommandRegistry.requirement(envelope.command()));
-        if (!result.isRejected()) {
-            result = CommandRegistry.handle(tx, envelope);
-        }
-        if (!result.isRejected()) {
-            Message error = DeviceHandler.checkGatewayChange(state, tx, envelope.command());
-            result = error == null
-                    ? result
-                    : CommandHandlerResult.rejected(result.subject(), ProblemType.INVALID, error);
+        CommandHandlerResult result = check(tx, definition, command);
+        if (result == null) {
+            result = definition.handler().handle(tx, envelope, command);
         }
         Message message = result.message();
         CommandRejection rejection = result.reason() == null ? null : new CommandRejection(result.reason(), message);
@@ -93,10 +88,12 @@ public final class FabricStateMachine {
         CommandOutcome outcome = rejection == null
                 ? new CommandOutcome.Accepted(tx.revision, tx.events)
                 : new CommandOutcome.Rejected(tx.revision, rejection);
-        boolean routine = isRoutine(tx, envelope.command(), rejection != null);
+        AuditClass<? super C> audit = definition.audit();
+        boolean routine = audit.isRoutine().test(tx, command) || (rejection != null && isUnprivileged(tx.actor));
         var diff = new StateDiff(
                 state, tx.toState(state.requests(), state.audit(), state.nodeAudit()), result.subject(), tx.events);
-        Actor auditedActor = auditActor(envelope, rejection);
+        Actor auditedActor =
+                rejection == null ? Objects.requireNonNullElse(audit.actor().apply(command), tx.actor) : tx.actor;
         AuditLogHashChain updatedChain = (routine ? state.nodeAudit() : state.audit())
                 .append(
                         routine ? ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES : ClusterLimits.MAX_AUDIT_ENTRIES,
@@ -108,10 +105,12 @@ public final class FabricStateMachine {
                                 auditedActor,
                                 diff.actorName(auditedActor),
                                 envelope.requestId(),
-                                CommandRegistry.name(envelope.command()),
+                                definition.name(),
                                 result.subject(),
                                 diff.name(result.subject()),
-                                auditOutcome(envelope.command(), rejection),
+                                rejection == null
+                                        ? audit.outcome().apply(command)
+                                        : rejection.reason().slug(),
                                 message,
                                 diff.changes(),
                                 diff.omittedValues(),
@@ -125,43 +124,21 @@ public final class FabricStateMachine {
                 outcome);
     }
 
-    /** A count of rejected requests is attributed to their sender. Only a manager's own count is trusted to name one. */
-    private static Actor auditActor(CommandEnvelope envelope, @Nullable CommandRejection rejection) {
-        return rejection == null && envelope.command() instanceof RecordRejection counted && counted.caller() != null
-                ? counted.caller()
-                : envelope.actor();
+    /** Returns the first rejection by a rule of the command, or null if its handler may run. */
+    private static <C extends Command> @Nullable CommandHandlerResult check(
+            StateTransaction tx, CommandDefinition<C> definition, C command) {
+        CommandHandlerResult rejection = PermissionChecker.check(tx, definition, command);
+        if (rejection == null) {
+            rejection = FeatureLevelUpgradeHandler.validate(
+                    tx, definition.permission().apply(command).subject(), command);
+        }
+        return rejection == null ? definition.precondition().check(tx, command) : rejection;
     }
 
-    /** A count of rejected requests gets their outcome, because "accepted" would read as if they had succeeded. */
-    private static String auditOutcome(Command command, @Nullable CommandRejection rejection) {
-        if (rejection != null) {
-            return rejection.reason().slug();
-        }
-        return command instanceof RecordRejection counted ? counted.reason().slug() : "accepted";
-    }
-
-    /** Returns whether a command belongs in the separate audit log for routine operations. */
-    private static boolean isRoutine(StateTransaction tx, Command command, boolean rejected) {
-        Actor actor = tx.actor;
-        if (command instanceof BypassHub
-                || command instanceof MoveDevices
-                || command instanceof SetNodeServices
-                || (command instanceof RecheckUsers && tx.events.isEmpty())
-                || command instanceof RecordCredentialUse
-                || command instanceof ActivateRouter) {
-            return true;
-        }
-        boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
-        return command instanceof UpdateNode
-                || command instanceof PublishKey
-                || command instanceof AdvertiseRoutes
-                || command instanceof SetIpv6
-                || command instanceof AdvanceRotation
-                || command instanceof RecordRejection
-                || (command instanceof RotateNodeKey && byNode)
-                || (rejected
-                        && (actor.kind() == Actor.Kind.PEER
-                                || (actor.user() != null && actor.user().role() == null)));
+    /** The rejected commands of these callers are routine, so that they cannot displace an operator's changes. */
+    private static boolean isUnprivileged(Actor actor) {
+        return actor.kind() == Actor.Kind.PEER
+                || (actor.user() != null && actor.user().role() == null);
     }
 
     private static Instant later(Instant a, Instant b) {

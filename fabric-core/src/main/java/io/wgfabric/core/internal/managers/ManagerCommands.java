@@ -1,30 +1,33 @@
 package io.wgfabric.core.internal.managers;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.systemOnly;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
-import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
 import java.util.List;
 import java.util.Objects;
 
 /** The commands for the set of managers. */
 public final class ManagerCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "raise-feature-level/1",
-                    RaiseFeatureLevel.class,
-                    c -> system("feature-level-" + c.featureLevel()),
-                    FeatureLevelUpgradeHandler::raise),
-            define(
-                    "recover-cluster/1",
-                    RecoverCluster.class,
-                    c -> new PermissionRequirement(
-                            c.survivor(), null, false, false, OperatorRole.OPERATOR, false, true),
-                    RecoveryHandler::recover));
+            define("raise-feature-level/1", RaiseFeatureLevel.class)
+                    .permission(c -> system("feature-level-" + c.featureLevel()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(FeatureLevelUpgradeHandler::raise),
+            define("recover-cluster/1", RecoverCluster.class)
+                    .permission(c -> systemOnly(c.survivor()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(RecoveryHandler::recover));
 
     private ManagerCommands() {}
 

@@ -1,13 +1,15 @@
 package io.wgfabric.core.internal.mesh;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.mesh.MeshSettings;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.EntityTags;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -15,12 +17,20 @@ import org.jspecify.annotations.Nullable;
 /** The commands for the mesh settings. */
 public final class MeshCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define("set-mesh-settings/1", SetMeshSettings.class, c -> admins("mesh"), MeshSettingsHandler::set),
-            define(
-                    "set-preshared-keys/1",
-                    SetPresharedKeys.class,
-                    c -> admins("preshared-keys"),
-                    PresharedKeyHandler::set));
+            define("set-mesh-settings/1", SetMeshSettings.class)
+                    .permission(_ -> admins("mesh"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .precondition((tx, c) -> EntityTags.checkMeshSettings(tx, c.ifMatch()))
+                    .audit(AuditClass.MAIN)
+                    .handler(MeshSettingsHandler::set),
+            define("set-preshared-keys/1", SetPresharedKeys.class)
+                    .permission(_ -> admins("preshared-keys"))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(PresharedKeyHandler::set));
 
     private MeshCommands() {}
 

@@ -1,11 +1,12 @@
 package io.wgfabric.core.internal.nodes;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operatorsOrSelf;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.self;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.tokens;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -16,8 +17,13 @@ import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.api.nodes.NodeEndpoints;
 import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.gateways.GatewayGuard;
+import io.wgfabric.core.internal.state.AuditClass;
+import io.wgfabric.core.internal.state.AuditClass.Effect;
 import io.wgfabric.core.internal.state.CommandDefinition;
-import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
+import io.wgfabric.core.internal.state.EntityTags;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
+import io.wgfabric.core.internal.state.TagLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -28,27 +34,103 @@ import org.jspecify.annotations.Nullable;
 /** The commands for the lifecycle of nodes. */
 public final class NodeCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define(
-                    "join-node/1",
-                    JoinNode.class,
-                    c -> new PermissionRequirement(c.node(), null, false, true),
-                    (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
-            define("update-node/1", UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
-            define("remove-node/1", RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
-            define(
-                    "quarantine-node/1",
-                    QuarantineNode.class,
-                    c -> operators(c.node()),
-                    NodeQuarantineHandler::quarantine),
-            define("end-quarantine/1", EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
-            define("release-node/1", ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
-            define("approve-node/1", ApproveNode.class, c -> operators(c.node()), NodeCommandHandler::approve),
-            define("renew-node/1", RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
-            define("rename-node/1", RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
-            define("tag-node/1", TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
-            define("grant-tag/1", GrantTag.class, c -> operators(c.node()), NodeCommandHandler::grantTag),
-            define("expire-tag/1", ExpireTag.class, c -> system(c.node()), NodeCommandHandler::expireTag),
-            define("set-ipv6/1", SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6));
+            define("join-node/1", JoinNode.class)
+                    .permission(c -> tokens(c.node()).withIf(c.role() == NodeRole.MGMT, Option.SKIPS_AUTHORIZER))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.main(Effect.ADDS_NODE))
+                    .handler((tx, c) -> JoinHandler.join(tx, tx.actor, c)),
+            define("update-node/1", UpdateNode.class)
+                    .permission(c -> self(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(NodeCommandHandler::update),
+            define("remove-node/1", RemoveNode.class)
+                    .permission(c -> operators(c.node()).with(Option.SELF).with(Option.OWNER))
+                    .tagLimit(TagLimit.onNode(RemoveNode::node))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.main(Effect.REMOVES_NODE))
+                    .handler(GatewayGuard.keepingDevicesUnless(
+                            (tx, _) -> tx.actor.kind() == Actor.Kind.SYSTEM, NodeCommandHandler::remove)),
+            define("quarantine-node/1", QuarantineNode.class)
+                    .permission(c -> operators(c.node()))
+                    .tagLimit(TagLimit.onNode(QuarantineNode::node))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeQuarantineHandler::quarantine),
+            define("end-quarantine/1", EndQuarantine.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeQuarantineHandler::expire),
+            define("release-node/1", ReleaseNode.class)
+                    .permission(c -> operators(c.node()).with(Option.ADMITS_SUBJECT))
+                    .tagLimit(TagLimit.onNode(ReleaseNode::node))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeQuarantineHandler::release),
+            define("approve-node/1", ApproveNode.class)
+                    .permission(c -> operators(c.node()).with(Option.ADMITS_SUBJECT))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeCommandHandler::approve),
+            define("renew-node/1", RenewNode.class)
+                    .permission(c -> operators(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeCommandHandler::renew),
+            define("rename-node/1", RenameNode.class)
+                    .permission(c -> operators(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeCommandHandler::rename),
+            define("tag-node/1", TagNode.class)
+                    .permission(c -> operators(c.node()))
+                    .tags(
+                            TagNode::tags,
+                            (tx, c, allowed) -> TagLimit.coversNode(tx, c.node(), allowed)
+                                    && TagLimit.coversTags(c.tags(), allowed))
+                    .tenantOfSubject()
+                    .precondition((tx, c) -> EntityTags.checkNode(tx, c.node(), c.ifMatch()))
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeCommandHandler::tag),
+            define("grant-tag/1", GrantTag.class)
+                    .permission(c -> operators(c.node()))
+                    .tags(
+                            c -> List.of(c.tag()),
+                            (tx, c, allowed) -> TagLimit.coversNode(tx, c.node(), allowed) && allowed.contains(c.tag()))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeCommandHandler::grantTag),
+            define("expire-tag/1", ExpireTag.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(NodeCommandHandler::expireTag),
+            define("set-ipv6/1", SetIpv6.class)
+                    .permission(c -> self(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(NodeCommandHandler::setIpv6));
 
     private NodeCommands() {}
 

@@ -1,18 +1,25 @@
 package io.wgfabric.core.internal.policy;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
 
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.EntityTags;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The commands for the access policy. */
 public final class PolicyCommands {
-    public static final List<CommandDefinition<?>> DEFINITIONS =
-            List.of(define("set-policy/1", SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set));
+    public static final List<CommandDefinition<?>> DEFINITIONS = List.of(define("set-policy/1", SetPolicy.class)
+            .permission(_ -> admins("policy"))
+            .noTags()
+            .tenantOfSubject()
+            .precondition((tx, c) -> EntityTags.checkPolicy(tx, c.ifMatch()))
+            .audit(AuditClass.MAIN)
+            .handler(AccessPolicyHandler::set));
 
     private PolicyCommands() {}
 

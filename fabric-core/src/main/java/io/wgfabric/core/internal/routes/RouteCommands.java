@@ -1,15 +1,18 @@
 package io.wgfabric.core.internal.routes;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.self;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.gateways.GatewayGuard;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.EntityTags;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -17,16 +20,48 @@ import org.jspecify.annotations.Nullable;
 /** The commands for subnet routes and hubs. */
 public final class RouteCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
-            define("bypass-hub/1", BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
-            define("advertise-routes/1", AdvertiseRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
-            define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
-            define("set-tag-routes/1", SetTagRoutes.class, c -> admins(TagRouteHandler.SUBJECT), TagRouteHandler::set),
-            define(
-                    "activate-router/1",
-                    ActivateRouter.class,
-                    c -> system(c.node()),
-                    SubnetRoutingHandler::activateRouter));
+            define("set-hub/1", SetHub.class)
+                    .permission(c -> operators(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(GatewayGuard.keepingDevices(SubnetRoutingHandler::setHub)),
+            define("bypass-hub/1", BypassHub.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(SubnetRoutingHandler::bypass),
+            define("advertise-routes/1", AdvertiseRoutes.class)
+                    .permission(c -> self(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(GatewayGuard.keepingDevices(SubnetRoutingHandler::advertise)),
+            define("approve-routes/1", ApproveRoutes.class)
+                    .permission(c -> operators(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .precondition((tx, c) -> EntityTags.checkNode(tx, c.node(), c.ifMatch()))
+                    .audit(AuditClass.MAIN)
+                    .handler(SubnetRoutingHandler::approve),
+            define("set-tag-routes/1", SetTagRoutes.class)
+                    .permission(_ -> admins(TagRouteHandler.SUBJECT))
+                    .assignsTags(c -> List.of(c.tag()))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(TagRouteHandler::set),
+            define("activate-router/1", ActivateRouter.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(SubnetRoutingHandler::activateRouter));
 
     private RouteCommands() {}
 

@@ -1,13 +1,14 @@
 package io.wgfabric.core.internal.services;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.system;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import java.util.List;
 import java.util.Objects;
@@ -15,13 +16,27 @@ import java.util.Objects;
 /** The commands for services. */
 public final class ServiceCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define("set-service/1", SetService.class, c -> operators(c.name()), ServiceHandler::setService),
-            define("remove-service/1", RemoveService.class, c -> operators(c.name()), ServiceHandler::removeService),
-            define(
-                    "set-node-services/1",
-                    SetNodeServices.class,
-                    c -> system(c.node()),
-                    ServiceHandler::setNodeServices));
+            define("set-service/1", SetService.class)
+                    .permission(c -> operators(c.name()))
+                    .assignsTags(c -> List.of(c.tag()))
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(ServiceHandler::setService),
+            define("remove-service/1", RemoveService.class)
+                    .permission(c -> operators(c.name()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(ServiceHandler::removeService),
+            define("set-node-services/1", SetNodeServices.class)
+                    .permission(c -> system(c.node()))
+                    .noTags()
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.ROUTINE)
+                    .handler(ServiceHandler::setNodeServices));
 
     private ServiceCommands() {}
 

@@ -3,16 +3,12 @@ package io.wgfabric.core.internal.state;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.api.internal.state.SettingFields;
 import io.wgfabric.api.mesh.MeshSettings;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
-import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
-import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
-import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,31 +42,24 @@ public final class EntityTags {
         return Bytes.sha256(content.getBytes(StandardCharsets.UTF_8)).hex().substring(0, DIGITS);
     }
 
-    /** Returns the rejection of a command whose precondition fails, and otherwise null. */
-    public static @Nullable CommandHandlerResult validate(StateTransaction tx, Command command) {
-        if (command instanceof SetPolicy set) {
-            String version = ofPolicy(tx.requireCluster().policyVersions());
-            return compare("policy", set.ifMatch(), version, MessageCode.POLICY_CHANGED.with(version));
-        }
-        if (command instanceof SetMeshSettings set) {
-            return compare(
-                    "mesh",
-                    set.ifMatch(),
-                    of(tx.requireCluster().meshSettings()),
-                    MessageCode.MESH_SETTINGS_CHANGED.with());
-        }
-        if (command instanceof TagNode tag) {
-            return compare(tx.nodes().get(tag.node()), tag.ifMatch());
-        }
-        return command instanceof ApproveRoutes approve
-                ? compare(tx.nodes().get(approve.node()), approve.ifMatch())
-                : null;
+    /** Returns a rejection unless {@code ifMatch} is null or names the active policy. */
+    public static @Nullable CommandHandlerResult checkPolicy(StateTransaction tx, @Nullable String ifMatch) {
+        String version = ofPolicy(tx.requireCluster().policyVersions());
+        return compare("policy", ifMatch, version, MessageCode.POLICY_CHANGED.with(version));
     }
 
-    private static @Nullable CommandHandlerResult compare(@Nullable Node node, @Nullable String expected) {
+    /** Returns a rejection unless {@code ifMatch} is null or names the current mesh settings. */
+    public static @Nullable CommandHandlerResult checkMeshSettings(StateTransaction tx, @Nullable String ifMatch) {
+        return compare(
+                "mesh", ifMatch, of(tx.requireCluster().meshSettings()), MessageCode.MESH_SETTINGS_CHANGED.with());
+    }
+
+    /** Returns a rejection unless {@code ifMatch} is null or names the node's settings. An unknown node passes. */
+    public static @Nullable CommandHandlerResult checkNode(StateTransaction tx, NodeId id, @Nullable String ifMatch) {
+        Node node = tx.nodes().get(id);
         return node == null
                 ? null
-                : compare(node.id().text(), expected, of(node), MessageCode.NODE_SETTINGS_CHANGED.with(node.name()));
+                : compare(id.text(), ifMatch, of(node), MessageCode.NODE_SETTINGS_CHANGED.with(node.name()));
     }
 
     private static @Nullable CommandHandlerResult compare(

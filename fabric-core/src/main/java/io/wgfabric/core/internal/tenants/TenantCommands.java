@@ -1,11 +1,12 @@
 package io.wgfabric.core.internal.tenants;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionRequirement.admins;
 
 import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import java.util.List;
 import java.util.Objects;
@@ -13,9 +14,27 @@ import java.util.Objects;
 /** The commands for tenants. Their constructors throw {@link IllegalArgumentException} for an invalid name. */
 public final class TenantCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define("create-tenant/1", CreateTenant.class, c -> admins(c.subject()), TenantHandler::create),
-            define("set-tenant-policy/1", SetTenantPolicy.class, c -> admins(c.subject()), TenantHandler::setPolicy),
-            define("remove-tenant/1", RemoveTenant.class, c -> admins(c.subject()), TenantHandler::remove));
+            define("create-tenant/1", CreateTenant.class)
+                    .permission(c -> admins(c.subject()))
+                    .noTags()
+                    .tenant((c, _) -> c.tenant())
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(TenantHandler::create),
+            define("set-tenant-policy/1", SetTenantPolicy.class)
+                    .permission(c -> admins(c.subject()))
+                    .noTags()
+                    .tenant((c, _) -> c.tenant())
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(TenantHandler::setPolicy),
+            define("remove-tenant/1", RemoveTenant.class)
+                    .permission(c -> admins(c.subject()))
+                    .noTags()
+                    .tenant((c, _) -> c.tenant())
+                    .noPrecondition()
+                    .audit(AuditClass.MAIN)
+                    .handler(TenantHandler::remove));
 
     private TenantCommands() {}
 

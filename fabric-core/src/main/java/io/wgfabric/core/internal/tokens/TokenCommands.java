@@ -1,30 +1,66 @@
 package io.wgfabric.core.internal.tokens;
 
 import static io.wgfabric.core.internal.state.CommandDefinition.define;
-import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionRequirement.operators;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.TenantName;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.AuditClass;
+import io.wgfabric.core.internal.state.AuditClass.Effect;
 import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.PermissionRequirement.Option;
+import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.state.TagLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /** The commands for join tokens. */
 public final class TokenCommands {
     public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
-            define("create-token/1", CreateToken.class, c -> operators(c.token()), TokenHandler::create),
-            define("revoke-token/1", RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke));
+            define("create-token/1", CreateToken.class)
+                    .permission(c -> operators(c.token()).withIf(c.role() == NodeRole.MGMT, Option.ADMITS_MANAGER))
+                    .tags(CreateToken::tags, TokenCommands::createsWithinTags)
+                    .tenant((c, _) -> c.tenant())
+                    .noPrecondition()
+                    .audit(AuditClass.main(Effect.CREATES_TOKEN))
+                    .handler(TokenHandler::create),
+            define("revoke-token/1", RevokeToken.class)
+                    .permission(c -> operators(c.token()))
+                    .tagLimit(TokenCommands::revokesWithinTags)
+                    .tenantOfSubject()
+                    .noPrecondition()
+                    .audit(AuditClass.main(Effect.REVOKES_TOKEN))
+                    .handler(TokenHandler::revoke));
 
     private TokenCommands() {}
+
+    /** Names, addresses, owners and tenants grant access too, so a credential for tags cannot assign them. */
+    private static boolean createsWithinTags(StateTransaction tx, CreateToken command, Set<String> allowed) {
+        return TagLimit.coversTags(command.tags(), allowed)
+                && command.name() == null
+                && command.address() == null
+                && command.owner() == null
+                && command.tenant() == null;
+    }
+
+    private static boolean revokesWithinTags(StateTransaction tx, RevokeToken command, Set<String> allowed) {
+        Token token = tx.tokens.get(command.token());
+        return token != null
+                && token.tenant() == null
+                && TagLimit.coversTags(token.tags(), allowed)
+                && !command.cascade();
+    }
 
     /**
      * Creates a join token. The validity period is relative to the state's time, so that a retry through another

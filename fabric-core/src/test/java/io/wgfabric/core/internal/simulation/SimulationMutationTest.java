@@ -57,8 +57,8 @@ class SimulationMutationTest {
                 mutant(
                         "audit entry depends on the process",
                         CORE + "machine/FabricStateMachine.java",
-                        "CommandRegistry.name(envelope.command()),",
-                        "CommandRegistry.name(envelope.command()) + System.identityHashCode(tx),",
+                        "definition.name(),",
+                        "definition.name() + System.identityHashCode(tx),",
                         "diverged"),
                 mutant(
                         "audit hash omits the previous entry",

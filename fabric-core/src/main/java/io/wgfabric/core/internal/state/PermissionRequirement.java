@@ -1,0 +1,90 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.Authorizer;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.identity.OperatorRole;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/**
+ * Describes which callers may submit a command, and names its target. The system actor may submit any command, and so
+ * may the embedding application, unless the command is {@link #systemOnly}. {@link PermissionChecker} enforces it.
+ *
+ * @param subject the target of the command. A {@link NodeId} stands for a node, and a {@link NodeName} for a service
+ * @param role the minimum role of an operator credential or user; null if no role is sufficient
+ */
+public record PermissionRequirement(
+        Object subject, @Nullable OperatorRole role, TreePSet<Option> options) {
+
+    /** A further caller that is allowed, or a further condition. */
+    public enum Option {
+        /** Any active manager is allowed. */
+        MANAGERS,
+        /** The node that is the subject is allowed. */
+        SELF,
+        /** The user who owns the node that is the subject is allowed, without a role. */
+        OWNER,
+        /** Any user is allowed, without a role. The handler must limit the effect to that user. */
+        USERS,
+        /** Any holder of a join token is allowed. The handler must check the token. */
+        TOKENS,
+        /** The embedding application is not allowed. */
+        SYSTEM_ONLY,
+        /** The command may run before the cluster exists. */
+        BEFORE_BOOTSTRAP,
+        /** The command lets a new manager join, so the role must be that of an admin. */
+        ADMITS_MANAGER,
+        /** The command admits the node that is the subject. If that is a manager, the role must be that of an admin. */
+        ADMITS_SUBJECT,
+        /** The {@link Authorizer} of the embedding application is not consulted. */
+        SKIPS_AUTHORIZER
+    }
+
+    /** For an internal step, such as advancing a rotation. */
+    public static PermissionRequirement system(Object subject) {
+        return new PermissionRequirement(subject, null, TreePSet.empty());
+    }
+
+    public static PermissionRequirement systemOnly(Object subject) {
+        return system(subject).with(Option.SYSTEM_ONLY);
+    }
+
+    public static PermissionRequirement admins(Object subject) {
+        return new PermissionRequirement(subject, OperatorRole.ADMIN, TreePSet.empty());
+    }
+
+    /** Allows operators and managers. */
+    public static PermissionRequirement operators(Object subject) {
+        return new PermissionRequirement(subject, OperatorRole.OPERATOR, TreePSet.singleton(Option.MANAGERS));
+    }
+
+    /** For a command that only records a request, which the REST API has authorized. */
+    public static PermissionRequirement anyRole(Object subject) {
+        return new PermissionRequirement(subject, OperatorRole.BACKUP, TreePSet.singleton(Option.MANAGERS));
+    }
+
+    public static PermissionRequirement self(NodeId node) {
+        return system(node).with(Option.SELF);
+    }
+
+    public static PermissionRequirement users(Object subject) {
+        return system(subject).with(Option.USERS);
+    }
+
+    public static PermissionRequirement tokens(Object subject) {
+        return system(subject).with(Option.TOKENS);
+    }
+
+    public PermissionRequirement with(Option option) {
+        return new PermissionRequirement(subject, role, options.plus(option));
+    }
+
+    public PermissionRequirement withIf(boolean condition, Option option) {
+        return condition ? with(option) : this;
+    }
+
+    public boolean has(Option option) {
+        return options.contains(option);
+    }
+}
