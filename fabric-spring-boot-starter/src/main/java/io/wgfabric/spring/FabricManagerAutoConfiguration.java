@@ -11,21 +11,24 @@ import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.peer.FabricPeer;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -74,15 +77,6 @@ final class FabricManagerAutoConfiguration {
     }
 
     @Bean
-    @Conditional(OnHealthEnabled.class)
-    static FactoryBean<?> fabricManagerHealthIndicator(BeanFactory beans) {
-        return new HealthIndicatorFactory(() -> {
-            EmbeddedManager.Status status = beans.getBean(EmbeddedManager.class).status();
-            return status.phase() == Phase.READY ? Map.of() : Map.of(HealthIndicatorFactory.PROBLEM, status.detail());
-        });
-    }
-
-    @Bean
     MeterBinder fabricManagerMetrics(EmbeddedManager manager) {
         return registry -> {
             for (Phase phase : Phase.values()) {
@@ -94,10 +88,19 @@ final class FabricManagerAutoConfiguration {
         };
     }
 
-    static final class OnHealthEnabled implements Condition {
-        @Override
-        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return HealthIndicatorFactory.isEnabled(context.getEnvironment(), "fabric-manager");
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(HealthIndicator.class)
+    static final class HealthConfiguration {
+        @Bean
+        @ConditionalOnEnabledHealthIndicator("fabric-manager")
+        HealthIndicator fabricManagerHealthIndicator(BeanFactory beans) {
+            return () -> {
+                EmbeddedManager.Status status =
+                        beans.getBean(EmbeddedManager.class).status();
+                return status.phase() == Phase.READY
+                        ? Health.up().build()
+                        : Health.down().withDetail("problem", status.detail()).build();
+            };
         }
     }
 

@@ -55,12 +55,13 @@ final class HostPortGuard implements BeanFactoryPostProcessor, ApplicationListen
      */
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
-        if (event instanceof ApplicationStartedEvent started) {
-            unchecked.set(started.getApplicationContext());
-        } else if (event instanceof ApplicationReadyEvent ready) {
-            unchecked.set(ready.getApplicationContext());
-        } else if (event instanceof AvailabilityChangeEvent<?> change && AVAILABLE.contains(change.getState())) {
-            Optional.ofNullable(unchecked.getAndSet(null)).ifPresent(this::check);
+        switch (event) {
+            case ApplicationStartedEvent started -> unchecked.set(started.getApplicationContext());
+            case ApplicationReadyEvent ready -> unchecked.set(ready.getApplicationContext());
+            case AvailabilityChangeEvent<?> change
+            when AVAILABLE.contains(change.getState()) ->
+                Optional.ofNullable(unchecked.getAndSet(null)).ifPresent(this::check);
+            default -> {}
         }
     }
 

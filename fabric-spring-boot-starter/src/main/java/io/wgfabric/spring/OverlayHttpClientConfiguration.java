@@ -34,12 +34,10 @@ import org.springframework.http.client.ClientHttpRequestFactory;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ClientHttpRequestFactoryBuilder.class, ClientHttpRequestFactory.class})
 final class OverlayHttpClientConfiguration {
-    /** The first two are for Spring Boot 4, and the others for 3.5. */
+
     private static final Map<String, Object> DEFAULTS = Map.of(
             "spring.http.clients.imperative.factory", "jdk",
-            "spring.http.clients.reactive.connector", "jdk",
-            "spring.http.client.factory", "jdk",
-            "spring.http.reactiveclient.connector", "jdk");
+            "spring.http.clients.reactive.connector", "jdk");
 
     private OverlayHttpClientConfiguration() {}
 

@@ -3,38 +3,23 @@ package io.wgfabric.spring;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.wgfabric.peer.FabricPeer;
-import java.util.Map;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.FactoryBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.context.event.ApplicationStartedEvent;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** The peer's effect on liveness, and its health indicator and metrics if the application has Actuator and Micrometer. */
 @Configuration(proxyBeanMethods = false)
 final class PeerMonitoringConfiguration {
     private PeerMonitoringConfiguration() {}
-
-    @Bean
-    @Conditional(OnHealthEnabled.class)
-    static FactoryBean<?> fabricPeerHealthIndicator(BeanFactory beans) {
-        return new HealthIndicatorFactory(() -> {
-            FabricPeer peer = beans.getBean(FabricPeer.class);
-            return peer.trafficProblem()
-                    .or(beans.getBean(ServiceAnnouncer.class)::problem)
-                    .map(text -> Map.of(HealthIndicatorFactory.PROBLEM, text))
-                    .orElseGet(() -> Map.of("name", peer.name().text()));
-        });
-    }
 
     /**
      * Follows the change to {@code CORRECT} that Spring Boot publishes before the application's runners, which may never
@@ -51,10 +36,21 @@ final class PeerMonitoringConfiguration {
         });
     }
 
-    static final class OnHealthEnabled implements Condition {
-        @Override
-        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return HealthIndicatorFactory.isEnabled(context.getEnvironment(), "fabric-peer");
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(HealthIndicator.class)
+    static final class HealthConfiguration {
+        @Bean
+        @ConditionalOnEnabledHealthIndicator("fabric-peer")
+        HealthIndicator fabricPeerHealthIndicator(BeanFactory beans) {
+            return () -> {
+                FabricPeer peer = beans.getBean(FabricPeer.class);
+                return peer.trafficProblem()
+                        .or(beans.getBean(ServiceAnnouncer.class)::problem)
+                        .map(problem -> Health.down().withDetail("problem", problem))
+                        .orElseGet(
+                                () -> Health.up().withDetail("name", peer.name().text()))
+                        .build();
+            };
         }
     }
 

@@ -1,4 +1,4 @@
-/** Configures a peer from {@code fabric.peer.*} and a manager from {@code fabric.manager.*}, on Spring Boot 3.5 and 4. */
+/** Configures a peer from {@code fabric.peer.*} and a manager from {@code fabric.manager.*}. */
 @NullMarked
 package io.wgfabric.spring;
 

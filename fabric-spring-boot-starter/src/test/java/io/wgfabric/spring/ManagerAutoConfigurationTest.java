@@ -288,7 +288,7 @@ class ManagerAutoConfigurationTest {
         assertFalse(output.getAll().contains("s3cret"));
     }
 
-    /** Spring Boot 3.5 prefers Jetty to Undertow and Reactor Netty if it finds Jetty's Servlet support. */
+    /** The manager's server needs only Jetty's core, so the application's choice of a Servlet container stays its own. */
     @Test
     void bringsNoServerThatSpringBootCouldChoose() {
         assertThrows(ClassNotFoundException.class, () -> Class.forName("org.eclipse.jetty.ee10.servlet.ServletHolder"));

@@ -16,7 +16,6 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
@@ -80,9 +79,6 @@ import org.springframework.util.FileSystemUtils;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
-import reactor.netty.http.Http2SslContextSpec;
-import reactor.netty.http.HttpProtocol;
-import reactor.netty.transport.ProxyProvider;
 
 /** Starts and stops applications that join with a token. */
 @Tag("embedding")
@@ -414,21 +410,12 @@ class PeerAutoConfigurationTest {
             assertEquals(HttpClient.Version.HTTP_2, response.version());
             assertEquals("web-1 [tag:web] " + web.addresses().get(0).getHostAddress(), response.body());
 
-            // Java 17's client aborts its requests on GOAWAY.
-            var tls = Http2SslContextSpec.forClient()
-                    .configure(builder -> builder.trustManager(
-                            SslBundle.of(trusted).getManagers().getTrustManagerFactory()))
-                    .sslContext();
-            SocketAddress proxy =
-                    web.proxySelector().select(response.uri()).get(0).address();
-            var slow = reactor.netty.http.client.HttpClient.create()
-                    .protocol(HttpProtocol.H2)
-                    .secure(spec -> spec.sslContext(tls))
-                    .proxy(spec -> spec.type(ProxyProvider.Proxy.HTTP).socketAddress(proxy))
-                    .get()
-                    .uri(response.uri().resolve("/slow"));
             assertShutsDownGracefully(
-                    context, slow.responseContent().aggregate().asString().toFuture());
+                    context,
+                    client.sendAsync(
+                                    request(context, "https://orders:PORT/slow").build(),
+                                    HttpResponse.BodyHandlers.ofString())
+                            .thenApply(HttpResponse::body));
         }
     }
 
