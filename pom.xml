@@ -83,9 +83,9 @@
     <netstack.toolchain/>
 
     <!-- Only .ci/compatibility uses these. It tests spring-boot.version too. -->
-    <compatibility.jnats.version>2.26.4</compatibility.jnats.version>
+    <compatibility.jnats.version>2.27.0</compatibility.jnats.version>
     <compatibility.quarkus.version>3.33.2</compatibility.quarkus.version>
-    <compatibility.spring-boot.versions>3.5.16 4.0.10</compatibility.spring-boot.versions>
+    <compatibility.spring-boot.versions>4.0.10</compatibility.spring-boot.versions>
 
     <accp.version>2.5.0</accp.version>
     <android-wireguard.version>1.0.20260102</android-wireguard.version>
@@ -105,7 +105,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Must use the same minor version of JGroups as this project. -->
     <infinispan.version>16.3.3</infinispan.version>
-    <!-- Later lines need newer annotations than Spring Boot 3.5 and Quarkus 3.33 allow. -->
+    <!-- Later lines need newer annotations than the BOM of Quarkus allows. Spring Boot has these versions too. -->
     <jackson.version>3.1.9</jackson.version>
     <jackson2.version>2.21.9</jackson2.version>
     <javalin.version>7.3.0</javalin.version>
@@ -114,7 +114,7 @@
     <jetty.version>12.1.16</jetty.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jgroups.version>5.5.9.Final</jgroups.version>
-    <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
+    <jgroups-raft.version>1.1.6.Final</jgroups-raft.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -125,17 +125,17 @@
     <micrometer.version>1.18.1</micrometer.version>
     <mongodb.version>5.17.0</mongodb.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus-jose.version>10.11.1</nimbus-jose.version>
+    <nimbus-jose.version>11.0</nimbus-jose.version>
     <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
     <nullaway.version>0.14.4</nullaway.version>
     <opentest4j.version>1.3.0</opentest4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.66.1</playwright.version>
     <postgresql.version>42.7.15</postgresql.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
-    <record-builder.version>52</record-builder.version>
+    <record-builder.version>53</record-builder.version>
     <zxing.version>3.6.0</zxing.version>
     <!-- Must match Jetty's Servlet API version. -->
     <servlet.version>6.0.0</servlet.version>

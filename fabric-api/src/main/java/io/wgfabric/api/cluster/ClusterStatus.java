@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *     otherwise absent
  * @param tokens the number of stored join tokens, including unusable ones
  * @param pools the networks from which overlay addresses are allocated
- * @param engine the replication engine and its version, such as {@code jgroups-raft 1.1.4.Final}
+ * @param engine the replication engine and its version, such as {@code jgroups-raft 1.1.6.Final}
  * @param raft the responding manager's position in the Raft log
  * @param time the state of the clocks
  * @param policy the problems of the access policy; absent if it has none, or if the caller is a peer
