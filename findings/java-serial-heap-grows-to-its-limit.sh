@@ -1,16 +1,13 @@
 #!/usr/bin/env bash
-# The serial collector of Java 25 runs no full collection until the heap has reached its limit. That of Java 17 runs one
-# whenever the old generation has grown.
+# The serial collector of Java 25 runs no full collection until the heap has reached its limit.
 #
-# A daemon that starts with a small heap and a high limit therefore stays small on Java 17, and fills its limit with
-# garbage on Java 25. MinHeapFreeRatio and MaxHeapFreeRatio do not help, because only a full collection applies them.
+# A daemon that starts with a small heap and a high limit therefore fills its limit with garbage.
+# MinHeapFreeRatio and MaxHeapFreeRatio do not help, because only a full collection applies them.
 #
-# Observed with OpenJDK 17.0.15 (a heap of 11 MiB) and Temurin 25.0.3 (388 MiB), for 8 MiB of live data. The script
+# Observed with Temurin 25.0.3 (a heap of 388 MiB), for 8 MiB of live data. The script
 # fails if its output differs from the expected output below.
-# Requires both JDKs, in JAVA17_HOME and JAVA25_HOME.
+# Requires JDK 25.
 set -euo pipefail
-java17=${JAVA17_HOME:?set it to JDK 17}/bin/java
-java25=${JAVA25_HOME:?set it to JDK 25}/bin/java
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
@@ -33,13 +30,10 @@ public class Garbage {
     }
 }
 JAVA
-"${java17}c" Garbage.java
+javac Garbage.java
 
-for java in "$java17" "$java25"; do
-  "$java" -XX:+UseSerialGC -Xms12m -Xmn2m -Xmx2g -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 Garbage
-done | tee actual
+java -XX:+UseSerialGC -Xms12m -Xmn2m -Xmx2g -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 Garbage | tee actual
 
 diff - actual <<'EXPECTED'
-Java 17: heap below 32 MiB, full collections
 Java 25: heap above 300 MiB, no full collection
 EXPECTED

@@ -162,7 +162,7 @@ class HttpServerAdaptersTest {
 
         /**
          * Sends a join request with an oversized body and returns the HTTP status. An HTTP/2 server may reset the
-         * stream after an early response (RFC 9113 section 8.1). The client of Java 17 then sometimes reports the reset
+         * stream after an early response (RFC 9113 section 8.1). A client may then report the reset
          * instead of the response, so the request is repeated.
          */
         int statusOfOversizedJoin() throws Exception {

@@ -5,9 +5,9 @@ import java.time.Duration;
 /**
  * Requests a full garbage collection whenever the heap has grown, so that a node's memory follows its live data.
  *
- * <p>The serial collector of Java 17 does this by itself. That of Java 25 collects the old generation only once the heap
- * has reached its limit, which for a manager is half of the machine's memory. The collection resizes the heap by the
- * launcher's {@code MinHeapFreeRatio} and {@code MaxHeapFreeRatio}, so the next one is due only after more growth.
+ * <p>The serial collector collects the old generation only once the heap has reached its limit, which for a manager is
+ * half of the machine's memory. The collection resizes the heap by the launcher's {@code MinHeapFreeRatio} and
+ * {@code MaxHeapFreeRatio}, so the next one is due only after more growth.
  */
 final class HeapGrowthCollector extends Thread {
     /** The launcher sets this property where it is needed. Any other collector would be paused for no benefit. */

@@ -27,6 +27,7 @@ import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.tenants.TenantCommand;
 import io.wgfabric.cli.tokens.TokenCommand;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.client.HttpClientGroup;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -212,12 +213,9 @@ public final class RootCommand {
                 .setOut(utf8Writer(System.out))
                 .setErr(utf8Writer(System.err))
                 .execute(arguments);
-        // On exit the JVM waits 0.3 s for threads in native code, and Java 17's HTTP client cannot be closed, so
-        // interrupt its selector threads. A node keeps its clients, because it may deregister during shutdown.
+        // A node keeps its clients, because it may deregister during shutdown.
         if (!FabricMain.startsNode(arguments)) {
-            Thread.getAllStackTraces().keySet().stream()
-                    .filter(thread -> thread.getName().endsWith("-SelectorManager"))
-                    .forEach(Thread::interrupt);
+            HttpClientGroup.shutDownAll();
         }
         return status;
     }

@@ -22,7 +22,6 @@ import io.wgfabric.agent.internal.reconcile.HostConfigurator;
 import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.AgentClock;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.HostResources;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
@@ -87,10 +86,11 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final PathCoordinator paths;
     private final ReconcileLoop loop;
     private final HostNetwork host;
-    private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(task -> DaemonThreads.create(task, "fabric-reporter"));
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("fabric-reporter").factory());
     private final CountDownLatch terminated = new CountDownLatch(1);
-    private final Thread reconciler = DaemonThreads.create(this::reconcileUntilClosed, "fabric-reconcile");
+    private final Thread reconciler =
+            Thread.ofPlatform().daemon().name("fabric-reconcile").unstarted(this::reconcileUntilClosed);
     private volatile boolean closed;
     private volatile @Nullable EnrollmentClient rejoinClient;
     private volatile RetainedSettings retainedSettings = RetainedSettings.NONE;

@@ -5,7 +5,6 @@ import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.internal.net.TunnelStatus;
@@ -58,7 +57,7 @@ final class ProbeRunner {
         Netmap netmap = receiver.netmap();
         boolean inOverlay = netmap != null && netmap.pools().stream().anyMatch(pool -> pool.contains(probe.address()));
         if (inOverlay && running.size() < MAX_CONCURRENT && running.add(probe.id())) {
-            DaemonThreads.create(() -> run(probe), "fabric-probe").start();
+            Thread.ofPlatform().daemon().name("fabric-probe").start(() -> run(probe));
         }
     }
 

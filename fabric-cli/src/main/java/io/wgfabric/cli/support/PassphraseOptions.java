@@ -66,10 +66,10 @@ public final class PassphraseOptions implements PassphraseProvider {
         }
     }
 
-    @SuppressWarnings({"SystemConsoleNull", "ByteBufferBackingArray"}) // see isTerminal; the buffer is new
+    @SuppressWarnings({"SystemConsoleNull", "ByteBufferBackingArray"}) // There may be no console; the buffer is new
     private static byte @Nullable [] prompt() {
         Console console = System.console();
-        if (console == null || !isTerminal(console)) {
+        if (console == null || !console.isTerminal()) {
             return null;
         }
         char[] chars = console.readPassword("Sealing key passphrase: ");
@@ -82,15 +82,5 @@ public final class PassphraseOptions implements PassphraseProvider {
         Arrays.fill(chars, '\0');
         Arrays.fill(utf8.array(), (byte) 0);
         return bytes;
-    }
-
-    private static boolean isTerminal(Console console) {
-        try {
-            return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
-        } catch (NoSuchMethodException e) {
-            return true;
-        } catch (ReflectiveOperationException e) {
-            return false;
-        }
     }
 }

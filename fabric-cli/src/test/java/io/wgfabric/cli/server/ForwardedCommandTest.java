@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ForwardedCommandTest {
     /** The maximum number of classes that the CLI may load. Running a command in-process loads about 4,500. */
-    private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
+    private static final int MAX_LOADED_CLASSES = 1_150;
 
     @TempDir
     private static Path directory;

@@ -31,13 +31,12 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.VirtualThreads;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
  * Configures Jetty for a manager. The Spring Boot starter uses this class without Javalin and the Servlet API, and
- * with the application's version of Jetty, so it and its handlers must also work with Jetty 12.0.
+ * with the application's version of Jetty 12.1.
  */
 public final class JettyServerFactory {
     private static final Logger LOGGER = System.getLogger(JettyServerFactory.class.getName());
@@ -116,9 +115,7 @@ public final class JettyServerFactory {
                 new QueuedThreadPool(MAX_THREADS, MIN_THREADS, 60_000, new LinkedBlockingQueue<>(MAX_QUEUE));
         threads.setName("fabric-rest");
         threads.setDaemon(true);
-        if (VirtualThreads.areSupported()) {
-            threads.setVirtualThreadsExecutor(VirtualThreads.getDefaultVirtualThreadsExecutor());
-        }
+        threads.setVirtualThreadsExecutor(Thread::startVirtualThread);
         return threads;
     }
 

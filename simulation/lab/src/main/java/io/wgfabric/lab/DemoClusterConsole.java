@@ -45,9 +45,7 @@ final class DemoClusterConsole {
         this.interactive = interactive;
         this.color = color;
         if (interactive) {
-            Thread renderer = new Thread(this::renderLoop, "lab-console");
-            renderer.setDaemon(true);
-            renderer.start();
+            Thread.ofPlatform().daemon().name("lab-console").start(this::renderLoop);
         }
     }
 

@@ -141,9 +141,7 @@ record LabSandbox(Path hostTempDirectory, int uiPort) {
                 Runtime.getRuntime().halt(1);
             }
         };
-        Thread watcher = new Thread(watch, "lab-outer-process");
-        watcher.setDaemon(true);
-        watcher.start();
+        Thread.ofPlatform().daemon().name("lab-outer-process").start(watch);
     }
 
     /** Copies a directory out of the sandbox and returns the copy. */

@@ -64,8 +64,6 @@ final class SocketRelay {
     }
 
     private static void startThread(Runnable task) {
-        Thread thread = new Thread(task, "lab-relay");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("lab-relay").start(task);
     }
 }

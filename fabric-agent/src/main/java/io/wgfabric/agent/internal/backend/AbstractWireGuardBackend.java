@@ -228,7 +228,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     }
 
     private void applyChanges(List<WireGuardChange> changes) {
-        LinkChangeApplier applier = new LinkChangeApplier();
+
         int index = 0;
         while (index < changes.size()) {
             WireGuardChange change = changes.get(index);
@@ -236,17 +236,23 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             List<WireGuardChange.LinkChange> settings = consecutiveLinkSettings(changes, index);
             if (settings.size() > 1 && applyTogether(name, settings)) {
                 index += settings.size();
-            } else if (change instanceof WireGuardChange.LinkChange link) {
-                link.accept(applier);
-                index++;
-            } else if (change instanceof WireGuardChange.PeerChange) {
-                List<WireGuardChange.PeerChange> batch = nextBatch(changes, index, WireGuardChange.PeerChange.class);
-                changePeers(name, batch);
-                index += batch.size();
-            } else {
-                List<WireGuardChange.RouteChange> batch = nextBatch(changes, index, WireGuardChange.RouteChange.class);
-                iproute.changeRoutes(names, batch);
-                index += batch.size();
+                continue;
+            }
+            switch (change) {
+                case WireGuardChange.LinkChange link -> {
+                    changeLink(name, link);
+                    index++;
+                }
+                case WireGuardChange.PeerChange _ -> {
+                    var batch = nextBatch(changes, index, WireGuardChange.PeerChange.class);
+                    changePeers(name, batch);
+                    index += batch.size();
+                }
+                case WireGuardChange.RouteChange _ -> {
+                    var batch = nextBatch(changes, index, WireGuardChange.RouteChange.class);
+                    iproute.changeRoutes(names, batch);
+                    index += batch.size();
+                }
             }
         }
     }
@@ -296,14 +302,13 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     }
 
     private static int estimateBytes(WireGuardChange change) {
-        int prefixes = 1;
-        if (change instanceof WireGuardChange.AddPeer add) {
-            prefixes = add.peer().allowedIps().size();
-        } else if (change instanceof WireGuardChange.AddAllowedIps add) {
-            prefixes = add.allowedIps().size();
-        } else if (change instanceof WireGuardChange.ReplaceAllowedIps replace) {
-            prefixes = replace.allowedIps().size();
-        }
+        int prefixes = switch (change) {
+            case WireGuardChange.AddPeer add -> add.peer().allowedIps().size();
+            case WireGuardChange.AddAllowedIps add -> add.allowedIps().size();
+            case WireGuardChange.ReplaceAllowedIps replace ->
+                replace.allowedIps().size();
+            default -> 1;
+        };
         return CHANGE_BYTES + PREFIX_BYTES * prefixes;
     }
 
@@ -374,74 +379,55 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         }
     }
 
-    private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
-        @Override
-        public void createInterface(WireGuardChange.CreateInterface change) {
-            create(names.get(change.slot()));
+    private void changeLink(String name, WireGuardChange.LinkChange change) {
+        switch (change) {
+            case WireGuardChange.CreateInterface _ -> create(name);
+            case WireGuardChange.AddAddress add -> iproute.addAddress(name, add.address());
+            case WireGuardChange.RemoveAddress remove -> iproute.removeAddress(name, remove.address());
+            case WireGuardChange.SetMtu set -> iproute.setMtu(name, set.mtu());
+            case WireGuardChange.BringUp _ -> bringUp(name);
+            case WireGuardChange.SetListenPort set -> setListenPort(set);
+            case WireGuardChange.SetPrivateKey set -> setPrivateKey(set);
+            case WireGuardChange.DeleteInterface _ -> delete(name);
         }
+    }
 
-        @Override
-        public void addAddress(WireGuardChange.AddAddress change) {
-            iproute.addAddress(names.get(change.slot()), change.address());
+    private void bringUp(String name) {
+        iproute.setLooseRpFilter(name);
+        ProcessRunner.Result result = iproute.bringUp(name);
+        if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
+            throw new PortInUseException(name, readState(name).listenPort());
         }
+        Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
+        awaitUp(name);
+    }
 
-        @Override
-        public void removeAddress(WireGuardChange.RemoveAddress change) {
-            iproute.removeAddress(names.get(change.slot()), change.address());
+    /** Binds the listen port. If it is in use, deletes a new interface, or restores an existing one's port. */
+    private void setListenPort(WireGuardChange.SetListenPort change) {
+        String name = names.get(change.slot());
+        WireGuardState before = readState(name);
+        if (bind(name, change.port())) {
+            return;
         }
+        if (before.publicKey() == null) {
+            delete(name);
+        } else if (before.listenPort() != 0) {
+            bind(name, before.listenPort());
+        }
+        throw new PortInUseException(name, change.port());
+    }
 
-        @Override
-        public void setMtu(WireGuardChange.SetMtu change) {
-            iproute.setMtu(names.get(change.slot()), change.mtu());
-        }
-
-        @Override
-        public void bringUp(WireGuardChange.BringUp change) {
-            String name = names.get(change.slot());
-            iproute.setLooseRpFilter(name);
-            ProcessRunner.Result result = iproute.bringUp(name);
-            if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
-                throw new PortInUseException(name, readState(name).listenPort());
-            }
-            Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
-            awaitUp(name);
-        }
-
-        /** Binds the listen port. If it is in use, deletes a new interface, or restores an existing one's port. */
-        @Override
-        public void setListenPort(WireGuardChange.SetListenPort change) {
-            String name = names.get(change.slot());
-            WireGuardState before = readState(name);
-            if (bind(name, change.port())) {
-                return;
-            }
-            if (before.publicKey() == null) {
-                delete(name);
-            } else if (before.listenPort() != 0) {
-                bind(name, before.listenPort());
-            }
-            throw new PortInUseException(name, change.port());
-        }
-
-        /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */
-        @Override
-        public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
-            ownKeys.add(change.key().publicKey());
-            List<WireGuardChange> peers = new ArrayList<>();
-            change.peers().forEach(peer -> peers.add(new WireGuardChange.AddPeer(change.slot(), peer)));
-            int batchSize = peers.isEmpty()
-                    ? 0
-                    : nextBatch(peers, 0, WireGuardChange.PeerChange.class).size();
-            List<PeerConfig> initialPeers = change.peers().subList(0, batchSize);
-            var first =
-                    new WireGuardChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers);
-            reset(names.get(change.slot()), first);
-            apply(peers.subList(batchSize, peers.size()));
-        }
-
-        @Override
-        public void deleteInterface(WireGuardChange.DeleteInterface change) {
-            delete(names.get(change.slot()));
-        }
+    /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */
+    private void setPrivateKey(WireGuardChange.SetPrivateKey change) {
+        ownKeys.add(change.key().publicKey());
+        List<WireGuardChange> peers = new ArrayList<>();
+        change.peers().forEach(peer -> peers.add(new WireGuardChange.AddPeer(change.slot(), peer)));
+        int batchSize = peers.isEmpty()
+                ? 0
+                : nextBatch(peers, 0, WireGuardChange.PeerChange.class).size();
+        List<PeerConfig> initialPeers = change.peers().subList(0, batchSize);
+        var first = new WireGuardChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers);
+        reset(names.get(change.slot()), first);
+        apply(peers.subList(batchSize, peers.size()));
     }
 }

@@ -92,7 +92,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
     @Override
     void changePeers(String name, List<WireGuardChange.PeerChange> changes) {
         PeerBatch batch = new PeerBatch(name);
-        changes.forEach(change -> change.accept(batch));
+        changes.forEach(batch::add);
         batch.flush();
     }
 
@@ -105,7 +105,7 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    private final class PeerBatch implements WireGuardChange.PeerVisitor {
+    private final class PeerBatch {
         private final String name;
         private final SecretBuffer pendingConfig = WgToolCodec.newConfigBuffer();
         private final List<String> pendingArgs = new ArrayList<>();
@@ -136,50 +136,39 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             pendingArgs.addAll(Arrays.asList(args));
         }
 
-        @Override
-        public void addPeer(WireGuardChange.AddPeer change) {
+        void add(WireGuardChange.PeerChange change) {
+            switch (change) {
+                case WireGuardChange.AddPeer add -> addPeer(add);
+                // Not every version of wg can add allowed IPs incrementally.
+                case WireGuardChange.AddAllowedIps add ->
+                    appendPeerArgs(add.key(), "allowed-ips", WgToolCodec.join(add.allowedIps()));
+                case WireGuardChange.ReplaceAllowedIps replace ->
+                    appendPeerArgs(replace.key(), "allowed-ips", WgToolCodec.join(replace.allowedIps()));
+                case WireGuardChange.SetEndpoint set ->
+                    appendPeerArgs(set.key(), "endpoint", set.endpoint().toString());
+                case WireGuardChange.SetKeepalive set ->
+                    appendPeerArgs(set.key(), "persistent-keepalive", Integer.toString(set.seconds()));
+                case WireGuardChange.SetPresharedKey set -> setPresharedKey(set);
+                case WireGuardChange.RemovePeer remove -> appendPeerArgs(remove.key(), "remove");
+            }
+        }
+
+        private void addPeer(WireGuardChange.AddPeer change) {
             if (!pendingArgs.isEmpty()) {
                 flush();
             }
             WgToolCodec.appendPeer(pendingConfig, change.peer());
         }
 
-        /** Sets the peer's full list of allowed IPs. Not every version of {@code wg} can add them incrementally. */
-        @Override
-        public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
-            appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
-        }
-
-        @Override
-        public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
-            appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
-        }
-
-        @Override
-        public void setEndpoint(WireGuardChange.SetEndpoint change) {
-            appendPeerArgs(change.key(), "endpoint", change.endpoint().toString());
-        }
-
-        @Override
-        public void setKeepalive(WireGuardChange.SetKeepalive change) {
-            appendPeerArgs(change.key(), "persistent-keepalive", Integer.toString(change.seconds()));
-        }
-
         /**
          * Sets a peer's PSK through the standard input of {@code wg}. A configuration file would also replace the
          * allowed IPs.
          */
-        @Override
-        public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
+        private void setPresharedKey(WireGuardChange.SetPresharedKey change) {
             flush();
             List<String> command =
                     List.of("wg", "set", name, "peer", change.key().toString(), "preshared-key", STDIN);
             runAndWipe(command, change.presharedKey().secretBase64(), "cannot set a peer's PSK on " + name);
-        }
-
-        @Override
-        public void removePeer(WireGuardChange.RemovePeer change) {
-            appendPeerArgs(change.key(), "remove");
         }
     }
 }

@@ -29,7 +29,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and parses UAPI, the configuration protocol of userspace WireGuard (wireguard.com/xplatform). */
-public final class UapiCodec implements WireGuardChange.PeerVisitor {
+public final class UapiCodec {
     private static final HexFormat HEX = HexFormat.of();
     private static final byte[] PRIVATE_KEY = ascii("private_key=");
     private static final byte[] PEER = ascii("\npublic_key=");
@@ -51,7 +51,7 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
 
     public static byte[] encodePeerChanges(List<WireGuardChange.PeerChange> changes) {
         UapiCodec codec = new UapiCodec();
-        changes.forEach(change -> change.accept(codec));
+        changes.forEach(codec::append);
         return codec.request.append("\n").drainOrThrow();
     }
 
@@ -112,46 +112,35 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
         appendLine("persistent_keepalive_interval", seconds);
     }
 
-    @Override
-    public void addPeer(WireGuardChange.AddPeer change) {
-        appendPeer(change.peer());
-    }
-
-    @Override
-    public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
-        selectExistingPeer(change.key());
-        change.added().forEach(prefix -> appendLine("allowed_ip", prefix));
-    }
-
-    @Override
-    public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
-        selectExistingPeer(change.key());
-        appendLine("replace_allowed_ips", true);
-        change.allowedIps().forEach(prefix -> appendLine("allowed_ip", prefix));
-    }
-
-    @Override
-    public void setEndpoint(WireGuardChange.SetEndpoint change) {
-        selectExistingPeer(change.key());
-        appendLine("endpoint", change.endpoint());
-    }
-
-    @Override
-    public void setKeepalive(WireGuardChange.SetKeepalive change) {
-        selectExistingPeer(change.key());
-        appendKeepalive(change.key(), change.seconds());
-    }
-
-    @Override
-    public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
-        selectExistingPeer(change.key());
-        appendPresharedKey(change.presharedKey());
-    }
-
-    @Override
-    public void removePeer(WireGuardChange.RemovePeer change) {
-        selectExistingPeer(change.key());
-        appendLine("remove", true);
+    private void append(WireGuardChange.PeerChange change) {
+        switch (change) {
+            case WireGuardChange.AddPeer add -> appendPeer(add.peer());
+            case WireGuardChange.AddAllowedIps add -> {
+                selectExistingPeer(add.key());
+                add.added().forEach(prefix -> appendLine("allowed_ip", prefix));
+            }
+            case WireGuardChange.ReplaceAllowedIps replace -> {
+                selectExistingPeer(replace.key());
+                appendLine("replace_allowed_ips", true);
+                replace.allowedIps().forEach(prefix -> appendLine("allowed_ip", prefix));
+            }
+            case WireGuardChange.SetEndpoint set -> {
+                selectExistingPeer(set.key());
+                appendLine("endpoint", set.endpoint());
+            }
+            case WireGuardChange.SetKeepalive set -> {
+                selectExistingPeer(set.key());
+                appendKeepalive(set.key(), set.seconds());
+            }
+            case WireGuardChange.SetPresharedKey set -> {
+                selectExistingPeer(set.key());
+                appendPresharedKey(set.presharedKey());
+            }
+            case WireGuardChange.RemovePeer remove -> {
+                selectExistingPeer(remove.key());
+                appendLine("remove", true);
+            }
+        }
     }
 
     /**

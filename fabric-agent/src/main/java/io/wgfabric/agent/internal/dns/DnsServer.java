@@ -172,10 +172,7 @@ public final class DnsServer implements AutoCloseable {
     }
 
     private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "fabric-dns");
-        thread.setDaemon(true);
-        thread.start();
-        return thread;
+        return Thread.ofPlatform().daemon().name("fabric-dns").start(task);
     }
 
     private interface IoAction {

@@ -33,11 +33,8 @@ final class ShortNameChecker implements AutoCloseable {
     private static final int MAX_ON_DEMAND = 256;
 
     private final Runnable onChange;
-    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "fabric-dns-check");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("fabric-dns-check").factory());
 
     private final Map<String, Boolean> available = new HashMap<>();
 

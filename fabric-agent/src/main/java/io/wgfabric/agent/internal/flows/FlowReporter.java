@@ -1,7 +1,6 @@
 package io.wgfabric.agent.internal.flows;
 
 import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -78,7 +77,12 @@ public final class FlowReporter {
 
     private static Executor newExecutor(String name) {
         return new ThreadPoolExecutor(
-                0, 1, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), task -> DaemonThreads.create(task, name));
+                0,
+                1,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(),
+                Thread.ofPlatform().daemon().name(name).factory());
     }
 
     /** Sets the netmap that the packet filter enforces from now on. */

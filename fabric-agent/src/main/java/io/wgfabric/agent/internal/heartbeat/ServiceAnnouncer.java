@@ -1,7 +1,6 @@
 package io.wgfabric.agent.internal.heartbeat;
 
 import io.wgfabric.agent.internal.host.Announcements;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
@@ -72,7 +71,7 @@ public final class ServiceAnnouncer {
         String subject = describePending(services, listed);
         var confirmation = new FutureTask<>(() -> pollWithRetry(services, listed, mayBeListedSoon));
         try {
-            DaemonThreads.create(confirmation, "fabric-announce").start();
+            Thread.ofPlatform().daemon().name("fabric-announce").start(confirmation);
             List<NodeName> ineligible = confirmation.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!ineligible.isEmpty()) {
                 throw new IOException(describePending(ineligible, listed)

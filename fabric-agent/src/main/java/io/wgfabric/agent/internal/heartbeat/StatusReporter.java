@@ -9,7 +9,6 @@ import io.wgfabric.agent.internal.metrics.PeerStatusSampler;
 import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.OperatingSystem;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
@@ -135,7 +134,7 @@ public final class StatusReporter {
         startedAt = clock.instant();
         sender = new HeartbeatSender(client, receiver.watch());
         health = new DataPlaneHealth(
-                clock, task -> DaemonThreads.create(task, "fabric-probe").start(), this::reachesPeer);
+                clock, task -> Thread.ofPlatform().daemon().name("fabric-probe").start(task), this::reachesPeer);
     }
 
     public void start() {

@@ -31,11 +31,8 @@ public final class MetricsFileWriter implements AutoCloseable {
     private MetricsFileWriter(Path file, Callable<String> content) {
         this.file = file;
         this.content = content;
-        executor = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "fabric-metrics");
-            thread.setDaemon(true);
-            return thread;
-        });
+        executor = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().daemon().name("fabric-metrics").factory());
     }
 
     /** Starts writing the metrics to the given file periodically. Calls {@code content} on its own thread. */

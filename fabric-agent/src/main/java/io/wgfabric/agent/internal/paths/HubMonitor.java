@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.paths;
 
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -36,7 +35,7 @@ final class HubMonitor implements AutoCloseable {
             1,
             TimeUnit.MINUTES,
             new SynchronousQueue<>(),
-            task -> DaemonThreads.create(task, "fabric-ping"));
+            Thread.ofPlatform().daemon().name("fabric-ping").factory());
 
     private @Nullable NodeId selected;
     private boolean isPinging;

@@ -76,12 +76,13 @@ final class HttpRelayStream {
     private final UdpEventLoop.Timer responseTimer;
 
     /** Starts the requests, which resolves names on the calling thread. */
-    private final ThreadPoolExecutor requests =
-            new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "fabric-relay-https");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final ThreadPoolExecutor requests = new ThreadPoolExecutor(
+            0,
+            1,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("fabric-relay-https").factory());
 
     private final List<CompletableFuture<?>> exchanges = new ArrayList<>();
     private final Deque<ByteBuffer> queued = new ArrayDeque<>();

@@ -185,14 +185,10 @@ public final class RelayClient {
             return;
         }
         fetchingKey = true;
-        Thread thread = new Thread(
-                () -> {
-                    Bytes fetched = requestKey();
-                    loop.execute(() -> onKeyFetched(fetched));
-                },
-                "fabric-relay-key");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("fabric-relay-key").start(() -> {
+            Bytes fetched = requestKey();
+            loop.execute(() -> onKeyFetched(fetched));
+        });
     }
 
     private @Nullable Bytes requestKey() {

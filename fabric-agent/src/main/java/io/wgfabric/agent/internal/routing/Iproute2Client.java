@@ -159,13 +159,12 @@ public final class Iproute2Client {
     public boolean applyBatch(String name, List<WireGuardChange.LinkChange> settings) {
         StringBuilder batch = new StringBuilder(256);
         for (WireGuardChange.LinkChange setting : settings) {
-            if (setting instanceof WireGuardChange.AddAddress add) {
-                batch.append(addAddressCommand(name, add.address()));
-            } else if (setting instanceof WireGuardChange.SetMtu set) {
-                batch.append(setMtuCommand(name, set.mtu()));
-            } else {
-                batch.append(bringUpCommand(name));
-            }
+            batch.append(
+                    switch (setting) {
+                        case WireGuardChange.AddAddress add -> addAddressCommand(name, add.address());
+                        case WireGuardChange.SetMtu set -> setMtuCommand(name, set.mtu());
+                        default -> bringUpCommand(name);
+                    });
         }
         return runBatch(batch.toString()).isSuccess();
     }

@@ -71,9 +71,7 @@ public final class SystemEventMonitor {
         try {
             Process started = runner.start(List.of("sh", "-c", command + KILL_ON_STDIN_EOF));
             process = started;
-            Thread reader = new Thread(() -> read(started), "fabric-monitor");
-            reader.setDaemon(true);
-            reader.start();
+            Thread.ofPlatform().daemon().name("fabric-monitor").start(() -> read(started));
         } catch (NetworkConfigException e) {
             LOGGER.log(Level.DEBUG, "Cannot start monitor ''{0}'': {1}", command, e.getMessage());
         }

@@ -24,12 +24,13 @@ public final class EndpointResolver {
     private record Lookup(Instant started, CompletableFuture<Optional<Endpoint>> result) {}
 
     private final Map<String, Lookup> lookups = new HashMap<>();
-    private final Executor executor =
-            new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "fabric-endpoint-resolver");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final Executor executor = new ThreadPoolExecutor(
+            0,
+            1,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("fabric-endpoint-resolver").factory());
 
     /** Returns those of the endpoints that are resolved, without blocking. Forgets all others. */
     public Map<String, Endpoint> resolve(Set<String> endpoints, Instant now) {

@@ -21,99 +21,31 @@ public sealed interface WireGuardChange {
     int slot();
 
     /** A change to the network interface itself. */
-    sealed interface LinkChange extends WireGuardChange {
-        void accept(LinkVisitor visitor);
-    }
+    sealed interface LinkChange extends WireGuardChange {}
 
     /** A change to the peers of an interface. */
-    sealed interface PeerChange extends WireGuardChange {
-        void accept(PeerVisitor visitor);
-    }
+    sealed interface PeerChange extends WireGuardChange {}
 
     /** A change to the routes through an interface. */
     sealed interface RouteChange extends WireGuardChange {
         Prefix destination();
     }
 
-    interface LinkVisitor {
-        void createInterface(CreateInterface change);
-
-        void addAddress(AddAddress change);
-
-        void removeAddress(RemoveAddress change);
-
-        void setMtu(SetMtu change);
-
-        void bringUp(BringUp change);
-
-        void setListenPort(SetListenPort change);
-
-        void setPrivateKey(SetPrivateKey change);
-
-        void deleteInterface(DeleteInterface change);
-    }
-
-    interface PeerVisitor {
-        void addPeer(AddPeer change);
-
-        void addAllowedIps(AddAllowedIps change);
-
-        void replaceAllowedIps(ReplaceAllowedIps change);
-
-        void setEndpoint(SetEndpoint change);
-
-        void setKeepalive(SetKeepalive change);
-
-        void setPresharedKey(SetPresharedKey change);
-
-        void removePeer(RemovePeer change);
-    }
-
     /** Creates the interface in the down state, without a key, port or peers. */
-    record CreateInterface(int slot) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.createInterface(this);
-        }
-    }
+    record CreateInterface(int slot) implements LinkChange {}
 
     /** Adds an overlay address as a /32 or /128. */
-    record AddAddress(int slot, Address address) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.addAddress(this);
-        }
-    }
+    record AddAddress(int slot, Address address) implements LinkChange {}
 
-    record RemoveAddress(int slot, Address address) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.removeAddress(this);
-        }
-    }
+    record RemoveAddress(int slot, Address address) implements LinkChange {}
 
-    record SetMtu(int slot, int mtu) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.setMtu(this);
-        }
-    }
+    record SetMtu(int slot, int mtu) implements LinkChange {}
 
     /** Sets the reverse path filter to loose mode (RFC 3704 section 2.4), then brings the link up. */
-    record BringUp(int slot) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.bringUp(this);
-        }
-    }
+    record BringUp(int slot) implements LinkChange {}
 
     /** Binds the UDP port of an interface that is up. */
-    record SetListenPort(int slot, int port) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.setListenPort(this);
-        }
-    }
+    record SetListenPort(int slot, int port) implements LinkChange {}
 
     /**
      * Sets the private key and replaces all peers in one step. Sessions under the old key can no longer send, so a
@@ -125,28 +57,13 @@ public sealed interface WireGuardChange {
         public SetPrivateKey {
             peers = List.copyOf(peers);
         }
-
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.setPrivateKey(this);
-        }
     }
 
     /** Deletes the interface together with its addresses and routes. */
-    record DeleteInterface(int slot) implements LinkChange {
-        @Override
-        public void accept(LinkVisitor visitor) {
-            visitor.deleteInterface(this);
-        }
-    }
+    record DeleteInterface(int slot) implements LinkChange {}
 
     /** Adds a new peer. Allowed IPs that another peer owns move to it atomically. */
-    record AddPeer(int slot, PeerConfig peer) implements PeerChange {
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.addPeer(this);
-        }
-    }
+    record AddPeer(int slot, PeerConfig peer) implements PeerChange {}
 
     /**
      * Adds allowed IPs to a peer. Those that another peer owns move atomically.
@@ -159,11 +76,6 @@ public sealed interface WireGuardChange {
             added = Collections.unmodifiableSet(new TreeSet<>(added));
             allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
         }
-
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.addAllowedIps(this);
-        }
     }
 
     /** Replaces the allowed IPs of a peer. Used when some allowed IPs must be removed. */
@@ -171,43 +83,18 @@ public sealed interface WireGuardChange {
         public ReplaceAllowedIps {
             allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
         }
-
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.replaceAllowedIps(this);
-        }
     }
 
     /** Sets the endpoint of a peer that has no live session. */
-    record SetEndpoint(int slot, PublicKey key, Endpoint endpoint) implements PeerChange {
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.setEndpoint(this);
-        }
-    }
+    record SetEndpoint(int slot, PublicKey key, Endpoint endpoint) implements PeerChange {}
 
     /** Sets a peer's persistent keepalive interval, or disables it with 0. Enabling it sends a packet at once. */
-    record SetKeepalive(int slot, PublicKey key, int seconds) implements PeerChange {
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.setKeepalive(this);
-        }
-    }
+    record SetKeepalive(int slot, PublicKey key, int seconds) implements PeerChange {}
 
     /** Sets the PSK for a peer's next handshake. A live session is not affected. */
-    record SetPresharedKey(int slot, PublicKey key, PresharedKey presharedKey) implements PeerChange {
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.setPresharedKey(this);
-        }
-    }
+    record SetPresharedKey(int slot, PublicKey key, PresharedKey presharedKey) implements PeerChange {}
 
-    record RemovePeer(int slot, PublicKey key) implements PeerChange {
-        @Override
-        public void accept(PeerVisitor visitor) {
-            visitor.removePeer(this);
-        }
-    }
+    record RemovePeer(int slot, PublicKey key) implements PeerChange {}
 
     /** Adds a route, or atomically replaces the route to the same destination. */
     record PutRoute(int slot, Prefix destination, @Nullable Address source, int mtu) implements RouteChange {}

@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * An in-memory WireGuard backend for tests. As in WireGuard, each prefix has one owner, a new key ends all sessions,
  * and a route requires the link to be up. Changes that a real system would reject fail.
  */
-public final class FakeWireGuardBackend
-        implements WireGuardBackend, WireGuardChange.LinkVisitor, WireGuardChange.PeerVisitor {
+public final class FakeWireGuardBackend implements WireGuardBackend {
     private final List<@Nullable FakeInterface> interfaces = new ArrayList<>();
 
     private static final class FakeInterface {
@@ -74,21 +73,7 @@ public final class FakeWireGuardBackend
 
     @Override
     public void apply(List<WireGuardChange> changes) {
-        for (WireGuardChange change : changes) {
-            if (change instanceof WireGuardChange.LinkChange link) {
-                link.accept(this);
-            } else if (change instanceof WireGuardChange.PeerChange peer) {
-                peer.accept(this);
-            } else if (change instanceof WireGuardChange.PutRoute put) {
-                require(interfaceFor(put).up, put);
-                require(put.source() == null || interfaceFor(put).addresses.contains(put.source()), put);
-                interfaceFor(put)
-                        .routes
-                        .put(put.destination(), new IpRoute(put.destination(), put.source(), put.mtu()));
-            } else if (change instanceof WireGuardChange.RemoveRoute remove) {
-                require(interfaceFor(remove).routes.remove(remove.destination()) != null, remove);
-            }
-        }
+        changes.forEach(this::apply);
     }
 
     @Override
@@ -124,51 +109,65 @@ public final class FakeWireGuardBackend
         }
     }
 
-    @Override
-    public void createInterface(WireGuardChange.CreateInterface change) {
+    private void apply(WireGuardChange change) {
+        switch (change) {
+            case WireGuardChange.CreateInterface create -> createInterface(create);
+            case WireGuardChange.AddAddress add ->
+                require(interfaceFor(change).addresses.add(add.address()), change);
+            case WireGuardChange.RemoveAddress remove -> removeAddress(remove);
+            case WireGuardChange.SetMtu set -> interfaceFor(change).mtu = set.mtu();
+            case WireGuardChange.BringUp up -> bringUp(up);
+            case WireGuardChange.SetListenPort set -> setListenPort(set);
+            case WireGuardChange.SetPrivateKey set -> setPrivateKey(set);
+            case WireGuardChange.DeleteInterface delete -> deleteInterface(delete);
+            case WireGuardChange.AddPeer add -> addPeer(add);
+            case WireGuardChange.AddAllowedIps add -> addAllowedIps(add);
+            case WireGuardChange.ReplaceAllowedIps replace -> replaceAllowedIps(replace);
+            case WireGuardChange.SetEndpoint set -> setEndpoint(set);
+            case WireGuardChange.SetKeepalive set -> setKeepalive(set);
+            case WireGuardChange.SetPresharedKey set -> setPresharedKey(set);
+            case WireGuardChange.RemovePeer remove -> removePeer(remove);
+            case WireGuardChange.PutRoute put -> {
+                require(interfaceFor(put).up, put);
+                require(put.source() == null || interfaceFor(put).addresses.contains(put.source()), put);
+                interfaceFor(put)
+                        .routes
+                        .put(put.destination(), new IpRoute(put.destination(), put.source(), put.mtu()));
+            }
+            case WireGuardChange.RemoveRoute remove ->
+                require(interfaceFor(remove).routes.remove(remove.destination()) != null, remove);
+        }
+    }
+
+    private void createInterface(WireGuardChange.CreateInterface change) {
         require(interfaces.get(change.slot()) == null, change);
         interfaces.set(change.slot(), new FakeInterface());
     }
 
-    @Override
-    public void addAddress(WireGuardChange.AddAddress change) {
-        require(interfaceFor(change).addresses.add(change.address()), change);
-    }
-
     /** Removes the address and, like Linux, the routes that use it as their source. */
-    @Override
-    public void removeAddress(WireGuardChange.RemoveAddress change) {
+    private void removeAddress(WireGuardChange.RemoveAddress change) {
         require(interfaceFor(change).addresses.remove(change.address()), change);
         interfaceFor(change).routes.values().removeIf(route -> Objects.equals(change.address(), route.source()));
     }
 
-    @Override
-    public void setMtu(WireGuardChange.SetMtu change) {
-        interfaceFor(change).mtu = change.mtu();
-    }
-
-    @Override
-    public void bringUp(WireGuardChange.BringUp change) {
+    private void bringUp(WireGuardChange.BringUp change) {
         require(!interfaceFor(change).up, change);
         interfaceFor(change).up = true;
     }
 
-    @Override
-    public void setListenPort(WireGuardChange.SetListenPort change) {
+    private void setListenPort(WireGuardChange.SetListenPort change) {
         require(interfaceFor(change).up && interfaceFor(change).port != change.port(), change);
         interfaceFor(change).port = change.port();
     }
 
-    @Override
-    public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
+    private void setPrivateKey(WireGuardChange.SetPrivateKey change) {
         require(interfaceFor(change).port == change.listenPort(), change);
         interfaceFor(change).key = change.key().publicKey();
         interfaceFor(change).peers.clear();
         change.peers().forEach(peer -> add(interfaceFor(change), peer));
     }
 
-    @Override
-    public void deleteInterface(WireGuardChange.DeleteInterface change) {
+    private void deleteInterface(WireGuardChange.DeleteInterface change) {
         interfaceFor(change);
         interfaces.set(change.slot(), null);
     }
@@ -210,14 +209,12 @@ public final class FakeWireGuardBackend
         return peer;
     }
 
-    @Override
-    public void addPeer(WireGuardChange.AddPeer change) {
+    private void addPeer(WireGuardChange.AddPeer change) {
         require(!interfaceFor(change).peers.containsKey(change.peer().key()), change);
         add(interfaceFor(change), change.peer());
     }
 
-    @Override
-    public void addAllowedIps(WireGuardChange.AddAllowedIps change) {
+    private void addAllowedIps(WireGuardChange.AddAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.added());
         ObservedPeerState peer = peer(change, change.key());
         Set<Prefix> allowed = new TreeSet<>(peer.allowedIps());
@@ -225,33 +222,28 @@ public final class FakeWireGuardBackend
         putPeer(change, change.key(), with(peer, allowed, peer.endpoint(), peer.keepaliveSeconds()));
     }
 
-    @Override
-    public void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
+    private void replaceAllowedIps(WireGuardChange.ReplaceAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.allowedIps());
         ObservedPeerState peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, change.allowedIps(), peer.endpoint(), peer.keepaliveSeconds()));
     }
 
-    @Override
-    public void setEndpoint(WireGuardChange.SetEndpoint change) {
+    private void setEndpoint(WireGuardChange.SetEndpoint change) {
         ObservedPeerState peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, peer.allowedIps(), change.endpoint(), peer.keepaliveSeconds()));
     }
 
-    @Override
-    public void setKeepalive(WireGuardChange.SetKeepalive change) {
+    private void setKeepalive(WireGuardChange.SetKeepalive change) {
         ObservedPeerState peer = peer(change, change.key());
         putPeer(change, change.key(), with(peer, peer.allowedIps(), peer.endpoint(), change.seconds()));
     }
 
-    @Override
-    public void setPresharedKey(WireGuardChange.SetPresharedKey change) {
+    private void setPresharedKey(WireGuardChange.SetPresharedKey change) {
         ObservedPeerState old = peer(change, change.key());
         putPeer(change, change.key(), with(old, old.lastHandshake(), change.presharedKey()));
     }
 
-    @Override
-    public void removePeer(WireGuardChange.RemovePeer change) {
+    private void removePeer(WireGuardChange.RemovePeer change) {
         peer(change, change.key());
         interfaceFor(change).peers.remove(change.key());
     }

@@ -43,7 +43,7 @@ public final class WatchScheduler {
             5,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            task -> daemon(task, "fabric-watch"));
+            Thread.ofPlatform().daemon().name("fabric-watch").factory());
 
     // Guarded by this.
     private final Set<ActiveWatch<?>> watches = new HashSet<>();
@@ -52,12 +52,6 @@ public final class WatchScheduler {
     public WatchScheduler(RestClient client) {
         this.client = client;
         listenerThreads.allowCoreThreadTimeOut(true);
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     /**
@@ -81,7 +75,7 @@ public final class WatchScheduler {
         }
         watches.add(watch);
         if (poller == null) {
-            poller = daemon(this::poll, "fabric-watch-poller");
+            poller = Thread.ofPlatform().daemon().name("fabric-watch-poller").unstarted(this::poll);
             poller.start();
         }
     }

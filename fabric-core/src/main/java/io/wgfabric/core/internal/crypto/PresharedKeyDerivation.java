@@ -3,10 +3,7 @@ package io.wgfabric.core.internal.crypto;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
-import java.nio.charset.StandardCharsets;
-import org.bouncycastle.crypto.digests.SHA256Digest;
-import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
-import org.bouncycastle.crypto.params.HKDFParameters;
+import io.wgfabric.protocol.internal.crypto.Hkdf;
 
 /**
  * Derives the WireGuard pre-shared key (PSK) of two nodes from a cluster secret. It uses unsalted HKDF-SHA256 (RFC
@@ -37,11 +34,7 @@ public final class PresharedKeyDerivation {
         PeerKey first = inOrder ? a : b;
         PeerKey second = inOrder ? b : a;
         String info = "wgfabric pre-shared key 1\n" + cluster + '\n' + infoLine(first) + infoLine(second);
-        HKDFBytesGenerator hkdf = new HKDFBytesGenerator(new SHA256Digest());
-        hkdf.init(new HKDFParameters(secret, null, info.getBytes(StandardCharsets.US_ASCII)));
-        byte[] key = new byte[BYTES];
-        hkdf.generateBytes(key, 0, BYTES);
-        return key;
+        return Hkdf.derive(secret, info, BYTES);
     }
 
     private static String infoLine(PeerKey peer) {

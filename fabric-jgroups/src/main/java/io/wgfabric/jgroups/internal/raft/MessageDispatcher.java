@@ -162,27 +162,24 @@ final class MessageDispatcher extends Protocol {
                     member,
                     "its data comes from another recovery or restore; stop the "
                             + "managers of the one that you have abandoned");
-        } else if (message instanceof GenerationNotice notice) {
-            if (memberAccess.apply(member.name()) != MemberAccess.DENIED) {
-                handlers.fetcher().requireNotOldCopy(member, notice.generation());
+            return;
+        }
+        switch (message) {
+            case GenerationNotice notice -> {
+                if (memberAccess.apply(member.name()) != MemberAccess.DENIED) {
+                    handlers.fetcher().requireNotOldCopy(member, notice.generation());
+                }
+                handlers.fetcher().compareGeneration(sender, notice.generation());
             }
-            handlers.fetcher().compareGeneration(sender, notice.generation());
-        } else if (message instanceof FetchRequest request) {
-            handlers.fetcher().onRequest(sender, request);
-        } else if (message instanceof FetchedEntries entries) {
-            handlers.fetcher().onEntries(member, entries);
-        } else if (message instanceof FetchedChunk chunk) {
-            handlers.fetcher().onChunk(sender, chunk);
-        } else if (message instanceof ReadIndexRequest request) {
-            handlers.reads().onRequest(sender, request);
-        } else if (message instanceof ReadIndexResponse response) {
-            handlers.reads().onResponse(response);
-        } else if (message instanceof TermCheck check) {
-            handlers.reads().onCheck(sender, check);
-        } else if (message instanceof TermConfirmation confirmation) {
-            handlers.reads().onConfirmation(sender, confirmation);
-        } else if (message instanceof VoterRequest request) {
-            handlers.voterChanges().onRequest(request);
+            case FetchRequest request -> handlers.fetcher().onRequest(sender, request);
+            case FetchedEntries entries -> handlers.fetcher().onEntries(member, entries);
+            case FetchedChunk chunk -> handlers.fetcher().onChunk(sender, chunk);
+            case ReadIndexRequest request -> handlers.reads().onRequest(sender, request);
+            case ReadIndexResponse response -> handlers.reads().onResponse(response);
+            case TermCheck check -> handlers.reads().onCheck(sender, check);
+            case TermConfirmation confirmation -> handlers.reads().onConfirmation(sender, confirmation);
+            case VoterRequest request -> handlers.voterChanges().onRequest(request);
+            case Datagram _ -> throw new IllegalStateException("a datagram is not handled on the Raft thread");
         }
     }
 }

@@ -42,9 +42,8 @@ public record TcpNetwork(
                             + "); check that the address is local and that no other process uses the port",
                     e);
         }
-        var thread = new Thread(() -> accept(listener, acceptor), "fabric-raft-listener");
-        thread.setDaemon(true);
-        thread.start();
+        Thread thread =
+                Thread.ofPlatform().daemon().name("fabric-raft-listener").start(() -> accept(listener, acceptor));
         return () -> {
             listener.close();
             // The port stays bound until the thread has left accept().

@@ -20,9 +20,7 @@ final class ChannelPoller {
     private final Selector selector = Selector.open();
 
     ChannelPoller() throws IOException {
-        Thread thread = new Thread(this::run, "fabric-netstack-poller");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("fabric-netstack-poller").start(this::run);
     }
 
     HelperChannel connect(Path socket) throws IOException {

@@ -48,9 +48,7 @@ final class HelperProcess {
     /** Starts a helper and waits until it is ready. */
     static HelperProcess start(Path dataDirectory, @Nullable Path executable) throws IOException {
         var helper = new HelperProcess(SocketDirectory.create(dataDirectory), executable);
-        Thread thread = new Thread(helper::monitor, "fabric-netstack-monitor");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("fabric-netstack-monitor").start(helper::monitor);
         try {
             Deadline.after(TIMEOUT).await(helper.hasOutput::await);
             if (!READY_LINE.equals(helper.firstLine)) {

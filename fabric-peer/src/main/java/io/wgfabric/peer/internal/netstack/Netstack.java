@@ -2,7 +2,6 @@ package io.wgfabric.peer.internal.netstack;
 
 import io.wgfabric.agent.internal.flows.FlowRecorder;
 import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -108,8 +107,8 @@ public final class Netstack implements Closeable {
     private final Path dataDirectory;
     private final @Nullable Path executable;
     private final Map<SocketChannel, ConnectionInfo> detached = Collections.synchronizedMap(new WeakHashMap<>());
-    private final ScheduledExecutorService pulseSender =
-            Executors.newSingleThreadScheduledExecutor(task -> DaemonThreads.create(task, "fabric-netstack-pulse"));
+    private final ScheduledExecutorService pulseSender = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("fabric-netstack-pulse").factory());
     private volatile HelperProcess helper;
     private volatile NetstackConfig config = NetstackConfig.EMPTY;
     private volatile Runnable exitListener = () -> {};

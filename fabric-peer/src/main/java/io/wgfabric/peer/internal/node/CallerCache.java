@@ -118,8 +118,7 @@ final class CallerCache implements AutoCloseable {
 
     /** A thread that inherited the class loader of a web application would keep it in memory. */
     private static Thread newThread(Runnable task) {
-        var thread = new Thread(task, "fabric-caller");
-        thread.setDaemon(true);
+        Thread thread = Thread.ofPlatform().daemon().name("fabric-caller").unstarted(task);
         thread.setContextClassLoader(CallerCache.class.getClassLoader());
         return thread;
     }

@@ -123,13 +123,13 @@ final class NetstackBackend implements WireGuardBackend {
                     .map(PeerChange.class::cast)
                     .toList();
             switch (change) {
-                case WireGuardChange.LinkChange link -> link.accept(new LinkChangeApplier());
+                case WireGuardChange.LinkChange link -> changeLink(link);
                 case WireGuardChange.PutRoute route ->
                     link(route)
                             .routes
                             .put(route.destination(), new IpRoute(route.destination(), route.source(), route.mtu()));
                 case WireGuardChange.RemoveRoute route -> link(route).routes.remove(route.destination());
-                default -> set(change, UapiCodec.encodePeerChanges(peers));
+                case PeerChange _ -> set(change, UapiCodec.encodePeerChanges(peers));
             }
             index += Math.max(1, peers.size());
         }
@@ -196,54 +196,33 @@ final class NetstackBackend implements WireGuardBackend {
         return DESCRIPTION;
     }
 
-    private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
-        @Override
-        public void createInterface(WireGuardChange.CreateInterface change) {
-            links.put(change.slot(), new Link());
+    private void changeLink(WireGuardChange.LinkChange change) {
+        switch (change) {
+            case WireGuardChange.CreateInterface _ -> links.put(change.slot(), new Link());
+            case WireGuardChange.AddAddress add -> link(change).addresses.add(add.address());
+            case WireGuardChange.RemoveAddress remove -> link(change).addresses.remove(remove.address());
+            case WireGuardChange.SetMtu set -> link(change).mtu = set.mtu();
+            case WireGuardChange.BringUp _ -> sendLinks();
+            case WireGuardChange.SetListenPort set -> setListenPort(set);
+            case WireGuardChange.SetPrivateKey set -> setPrivateKey(set);
+            case WireGuardChange.DeleteInterface _ -> delete(change.slot());
         }
+    }
 
-        @Override
-        public void addAddress(WireGuardChange.AddAddress change) {
-            link(change).addresses.add(change.address());
+    private void setListenPort(WireGuardChange.SetListenPort change) {
+        if (change.slot() == ObservedWireGuardState.MAIN && link(change).port != 0) {
+            // The node is moving to other ports.
+            ports.releaseAll();
         }
+        ports.release(change.port());
+        set(change, UapiCodec.encodeListenPort(change.port()));
+        link(change).port = change.port();
+    }
 
-        @Override
-        public void removeAddress(WireGuardChange.RemoveAddress change) {
-            link(change).addresses.remove(change.address());
-        }
-
-        @Override
-        public void setMtu(WireGuardChange.SetMtu change) {
-            link(change).mtu = change.mtu();
-        }
-
-        @Override
-        public void bringUp(WireGuardChange.BringUp change) {
-            sendLinks();
-        }
-
-        @Override
-        public void setListenPort(WireGuardChange.SetListenPort change) {
-            if (change.slot() == ObservedWireGuardState.MAIN && link(change).port != 0) {
-                // The node is moving to other ports.
-                ports.releaseAll();
-            }
-            ports.release(change.port());
-            set(change, UapiCodec.encodeListenPort(change.port()));
-            link(change).port = change.port();
-        }
-
-        @Override
-        public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
-            set(change, UapiCodec.encodeReset(change.key(), List.of()));
-            apply(change.peers().stream()
-                    .<WireGuardChange>map(peer -> new WireGuardChange.AddPeer(change.slot(), peer))
-                    .toList());
-        }
-
-        @Override
-        public void deleteInterface(WireGuardChange.DeleteInterface change) {
-            delete(change.slot());
-        }
+    private void setPrivateKey(WireGuardChange.SetPrivateKey change) {
+        set(change, UapiCodec.encodeReset(change.key(), List.of()));
+        apply(change.peers().stream()
+                .<WireGuardChange>map(peer -> new WireGuardChange.AddPeer(change.slot(), peer))
+                .toList());
     }
 }

@@ -7,7 +7,6 @@ import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
-import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.PortReservations;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -174,7 +173,10 @@ public final class UserspaceNode implements Closeable {
      */
     public synchronized void supervise(
             NodeSupervisor.@Nullable Credential credential, NodeSupervisor.ServerSockets servers) {
-        supervisor = DaemonThreads.create(new NodeSupervisor(this, store, credential, servers), "fabric-supervisor");
+        supervisor = Thread.ofPlatform()
+                .daemon()
+                .name("fabric-supervisor")
+                .unstarted(new NodeSupervisor(this, store, credential, servers));
         host.keepOpen();
         // The agent may already have closed the stack.
         netstack.closeReason().ifPresentOrElse(failure::complete, supervisor::start);

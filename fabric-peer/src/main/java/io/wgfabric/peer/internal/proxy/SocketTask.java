@@ -12,8 +12,12 @@ interface SocketTask {
 
     /** Runs a task on a new thread. A pooled thread would keep the direct buffers that the JDK caches for it. */
     static void start(SocketTask task) throws IOException {
-        var thread = new Thread(null, () -> runQuietly(task), "fabric-proxy", ProxyLimits.STACK_BYTES, false);
-        thread.setDaemon(true);
+        Thread thread = Thread.ofPlatform()
+                .daemon()
+                .name("fabric-proxy")
+                .stackSize(ProxyLimits.STACK_BYTES)
+                .inheritInheritableThreadLocals(false)
+                .unstarted(() -> runQuietly(task));
         thread.setContextClassLoader(SocketTask.class.getClassLoader());
         try {
             thread.start();

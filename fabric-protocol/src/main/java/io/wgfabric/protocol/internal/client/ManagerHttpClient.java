@@ -120,7 +120,7 @@ public final class ManagerHttpClient {
         for (Attempt attempt : attempts) {
             HttpClient client = client(attempt.key());
             try {
-                return accept(attempt, group.send(client, attempt.request(), handler));
+                return accept(attempt, client.send(attempt.request(), handler));
             } catch (IOException e) {
                 IOException failure = explain(attempt, e);
                 if (!isConnectFailure(failure)) {
@@ -142,7 +142,7 @@ public final class ManagerHttpClient {
         List<Attempt> attempts = attempts(request);
         Attempt attempt = attempts.get(0);
         HttpClient client = client(attempt.key());
-        return group.sendAsync(client, attempt.request(), handler).handle((response, thrown) -> {
+        return client.sendAsync(attempt.request(), handler).handle((response, thrown) -> {
             try {
                 if (thrown == null) {
                     return accept(attempt, response);
@@ -244,7 +244,7 @@ public final class ManagerHttpClient {
         if (key.serverName() != null) {
             parameters.setServerNames(List.of(new SNIHostName(key.serverName().replaceFirst("\\.$", ""))));
         }
-        return builder.sslParameters(parameters).build();
+        return group.add(builder.sslParameters(parameters).build());
     }
 
     private <T> HttpResponse<T> accept(Attempt attempt, HttpResponse<T> response) throws IOException {

@@ -107,14 +107,8 @@ public final class NetmapStreamClient implements AutoCloseable {
     public NetmapStreamClient(ControlPlaneClient client, Listener listener) {
         this.client = client;
         this.listener = listener;
-        reader = daemon("fabric-netmap", this::run);
-        watchdog = daemon("fabric-watchdog", this::runWatchdog);
-    }
-
-    private static Thread daemon(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
+        reader = Thread.ofPlatform().daemon().name("fabric-netmap").unstarted(this::run);
+        watchdog = Thread.ofPlatform().daemon().name("fabric-watchdog").unstarted(this::runWatchdog);
     }
 
     public void start() {

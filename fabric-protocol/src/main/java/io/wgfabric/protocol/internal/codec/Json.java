@@ -118,9 +118,7 @@ public final class Json {
         try {
             return build();
         } catch (NoClassDefFoundError e) {
-            throw new LinkageError(
-                    "cannot load Jackson 3; use jackson-annotations 2.21 or later, as Spring Boot does since 3.5.13",
-                    e);
+            throw new LinkageError("cannot load Jackson 3; use jackson-annotations 2.21 or later", e);
         }
     }
 

@@ -9,9 +9,6 @@ import java.util.Arrays;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
-import org.bouncycastle.crypto.digests.SHA256Digest;
-import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
-import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
  * Encrypts (seals) and decrypts the secrets in the replicated state. Logs, snapshots and backups therefore contain only
@@ -61,12 +58,7 @@ public final class SecretCipher {
     }
 
     private byte[] hkdf(String purpose, int length) {
-        HKDFBytesGenerator hkdf = new HKDFBytesGenerator(new SHA256Digest());
-        byte[] info = ("wgfabric " + purpose).getBytes(StandardCharsets.UTF_8);
-        hkdf.init(new HKDFParameters(key.getEncoded(), null, info));
-        byte[] out = new byte[length];
-        hkdf.generateBytes(out, 0, length);
-        return out;
+        return Hkdf.derive(key.getEncoded(), "wgfabric " + purpose, length);
     }
 
     public Bytes seal(String name, byte[] secret) {

@@ -101,9 +101,7 @@ public final class LocalApiServer implements AutoCloseable {
     }
 
     private static void startDaemon(Runnable task) {
-        var thread = new Thread(task, "fabric-local-api");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("fabric-local-api").start(task);
     }
 
     private void acceptLoop(ServerSocketChannel channel, Set<UserPrincipal> users) {

@@ -1,5 +1,6 @@
 package io.wgfabric.protocol.internal.netmap;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -77,6 +78,7 @@ import org.jspecify.annotations.Nullable;
  *     hidden router. A public subnet would count as the internet
  * @param flowLogs true if the receiver records its connections; otherwise null
  */
+@RecordBuilder
 public record Netmap(
         ClusterId cluster,
         long epoch,
@@ -93,7 +95,8 @@ public record Netmap(
         @Nullable GatewaySettings gateways,
         @Nullable Integer minFeatureLevel,
         @Nullable List<Prefix> hiddenRoutes,
-        @Nullable Boolean flowLogs) {
+        @Nullable Boolean flowLogs)
+        implements NetmapBuilder.With {
     public static final int DEFAULT_MTU = MeshSettings.DEFAULT_MTU;
 
     public Netmap {
@@ -268,6 +271,7 @@ public record Netmap(
      * @param services the services of which the node is a healthy replica
      * @param owner the ID of the node's owner; null if it has none, or if no rule has {@code self} or {@code user:*}
      */
+    @RecordBuilder
     public record Member(
             NodeId id,
             NodeName name,
@@ -283,7 +287,8 @@ public record Netmap(
             @Nullable SortedSet<String> tags,
             @Nullable NodeId gateway,
             @Nullable List<NodeName> services,
-            @Nullable String owner) {
+            @Nullable String owner)
+            implements NetmapMemberBuilder.With {
         public Member {
             Objects.requireNonNull(id);
             Objects.requireNonNull(name);
@@ -455,21 +460,7 @@ public record Netmap(
 
         /** Returns whether another member equals this one, apart from its keys and the state of their rotation. */
         public boolean equalsIgnoringKeys(Member other) {
-            return other.equals(new Member(
-                    id,
-                    name,
-                    role,
-                    addresses,
-                    other.keys,
-                    endpoints,
-                    api,
-                    other.rotation,
-                    hub,
-                    routes,
-                    tags,
-                    gateway,
-                    services,
-                    owner));
+            return other.equals(with().keys(other.keys).rotation(other.rotation).build());
         }
 
         /** Returns whether this member's key rotation waits for its peers to move to another interface. */
@@ -613,23 +604,7 @@ public record Netmap(
 
     /** Returns the {@link #header} without the access policy. */
     public Netmap headerWithoutRules() {
-        return new Netmap(
-                cluster,
-                epoch,
-                Revision.ZERO,
-                mtu,
-                pools,
-                List.of(),
-                minSignerGeneration,
-                trustBundle,
-                topology,
-                spoke,
-                null,
-                dns,
-                gateways,
-                minFeatureLevel,
-                hiddenRoutes,
-                flowLogs);
+        return header().withRules(null);
     }
 
     /**
@@ -652,23 +627,7 @@ public record Netmap(
     }
 
     Netmap with(Revision newRevision, List<Member> newMembers) {
-        return new Netmap(
-                cluster,
-                epoch,
-                newRevision,
-                mtu,
-                pools,
-                newMembers,
-                minSignerGeneration,
-                trustBundle,
-                topology,
-                spoke,
-                rules,
-                dns,
-                gateways,
-                minFeatureLevel,
-                hiddenRoutes,
-                flowLogs);
+        return with().revision(newRevision).members(newMembers).build();
     }
 
     Netmap scopedTo(
@@ -677,23 +636,12 @@ public record Netmap(
             @Nullable List<AccessRule> ownRules,
             @Nullable DnsSettings ownDns,
             List<Prefix> ownRoutes) {
-        return new Netmap(
-                cluster,
-                epoch,
-                revision,
-                mtu,
-                pools,
-                visible,
-                minSignerGeneration,
-                trustBundle,
-                topology,
-                ownConfig,
-                ownRules,
-                ownDns,
-                gateways,
-                minFeatureLevel,
-                ownRoutes,
-                flowLogs);
+        return with().members(visible)
+                .spoke(ownConfig)
+                .rules(ownRules)
+                .dns(ownDns)
+                .hiddenRoutes(ownRoutes)
+                .build();
     }
 
     /** Returns whether a node may use this netmap. False if it was built for another node. */
@@ -748,29 +696,17 @@ public record Netmap(
     public Netmap withoutImportedServer() {
         List<Prefix> remaining = new ArrayList<>(pools);
         remaining.removeAll(importedPools());
-        return new Netmap(
-                cluster,
-                epoch,
-                revision,
-                mtu,
-                remaining,
-                agents(),
-                minSignerGeneration,
-                trustBundle,
-                topology,
-                spoke,
-                rules,
-                dns,
-                gateways == null
-                        ? null
-                        : new GatewaySettings(gateways.key(), gateways.host(), gateways.port(), List.of()),
-                minFeatureLevel,
-                hiddenRoutes,
-                flowLogs);
+        GatewaySettings withoutAddresses = gateways == null
+                ? null
+                : new GatewaySettings(gateways.key(), gateways.host(), gateways.port(), List.of());
+        return with().pools(remaining)
+                .members(agents())
+                .gateways(withoutAddresses)
+                .build();
     }
 
     public Netmap filterMembers(Predicate<Member> predicate) {
-        return with(revision, members.stream().filter(predicate).toList());
+        return withMembers(members.stream().filter(predicate).toList());
     }
 
     /** Returns the {@code HOST:PORT} of every manager's REST API. */

@@ -17,11 +17,8 @@ final class BoundedDiskWriter {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** A pool would keep threads after an embedded peer is closed, and a thread costs less than the sync of a write. */
-    private static final Executor THREADS = task -> {
-        Thread thread = new Thread(task, "fabric-disk");
-        thread.setDaemon(true);
-        thread.start();
-    };
+    private static final Executor THREADS =
+            task -> Thread.ofPlatform().daemon().name("fabric-disk").start(task);
 
     interface Write {
         void run() throws IOException;

@@ -27,7 +27,6 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     private static final Logger LOGGER = System.getLogger(UdpEventLoop.class.getName());
 
     private static final long CLOSE_TIMEOUT_SECONDS = 2;
-    private static final int FIRST_JAVA_THAT_WARNS = 24;
 
     private final boolean isNative;
     private final EventLoopGroup group;
@@ -39,20 +38,9 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
 
     /** Creates a loop that does without the native transport if the JVM would warn about loading it (JEP 472). */
     public static UdpEventLoop withoutWarnings(String threadName) {
-        return new UdpEventLoop(threadName, mayLoadNativeCode() && Epoll.isAvailable());
-    }
-
-    private static boolean mayLoadNativeCode() {
-        if (Runtime.version().feature() < FIRST_JAVA_THAT_WARNS) {
-            return true;
-        }
-        try {
-            // Netty loads its libraries from the module of this class.
-            Module loader = DefaultThreadFactory.class.getModule();
-            return (Boolean) Module.class.getMethod("isNativeAccessEnabled").invoke(loader);
-        } catch (ReflectiveOperationException e) {
-            return false;
-        }
+        // Netty loads its libraries from the module of this class.
+        Module loader = DefaultThreadFactory.class.getModule();
+        return new UdpEventLoop(threadName, loader.isNativeAccessEnabled() && Epoll.isAvailable());
     }
 
     @SuppressWarnings("deprecation") // Netty 4.1, which an application may choose, has only these groups.

@@ -72,9 +72,7 @@ public final class RestClient {
         Process proxy =
                 machine.spawnPiped(JavaCommandLineBuilder.forMainClass(RestRequestForwarder.class, credentialFile));
         out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);
-        Thread reader = new Thread(() -> readResponses(proxy), "rest-replies");
-        reader.setDaemon(true);
-        reader.start();
+        Thread.ofPlatform().daemon().name("rest-replies").start(() -> readResponses(proxy));
     }
 
     private void readResponses(Process proxy) {
