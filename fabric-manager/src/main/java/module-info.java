@@ -29,6 +29,9 @@ open module io.wgfabric.manager {
     exports io.wgfabric.manager.http;
     exports io.wgfabric.manager.internal.configs to
             io.wgfabric.javalin;
+    exports io.wgfabric.manager.internal.context to
+            io.wgfabric.javalin,
+            io.wgfabric.test;
     exports io.wgfabric.manager.internal.rest to
             io.wgfabric.javalin,
             io.wgfabric.test;

@@ -7,7 +7,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.manager.internal.managers.QuorumRecovery;
+import io.wgfabric.manager.internal.recovery.QuorumRecovery;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.core.internal.cluster.Backup;
-import io.wgfabric.manager.internal.cluster.BackupRestorer;
+import io.wgfabric.manager.internal.recovery.BackupRestorer;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import java.io.IOException;

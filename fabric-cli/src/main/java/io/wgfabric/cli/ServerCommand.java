@@ -257,8 +257,9 @@ final class ServerCommand {
                     environment);
             if (topology != Topology.MESH) {
                 SetMeshSettings command = new SetMeshSettings(MeshSettings.DEFAULT.withTopology(topology));
-                var result = server.fabric().submit(Actor.system("init"), new RequestId("init:mesh"), command);
-                var unused = result.toCompletableFuture().join().orThrow();
+                server.fabric()
+                        .call(Actor.system("init"), new RequestId("init:mesh"))
+                        .submit(command);
             }
             return server;
         }
@@ -303,10 +304,7 @@ final class ServerCommand {
         private static SignedToken issueToken(ManagerServer server, NodeRole role, int uses) {
             RequestId id = new RequestId(UUID.randomUUID().toString());
             CreateTokenRequest request = CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses);
-            return server.tokens()
-                    .issue(Actor.system("init"), id, request)
-                    .toCompletableFuture()
-                    .join();
+            return server.tokens().issue(server.fabric().call(Actor.system("init"), id), request);
         }
     }
 

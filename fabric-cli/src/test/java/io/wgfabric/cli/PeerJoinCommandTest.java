@@ -152,11 +152,8 @@ final class PeerJoinCommandTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1");
         String token = manager.tokens()
                 .issue(
-                        Actor.system("test"),
-                        new RequestId("token"),
+                        manager.fabric().call(Actor.system("test"), new RequestId("token")),
                         CreateTokenRequest.builder().ephemeral().uses(2).build())
-                .toCompletableFuture()
-                .join()
                 .text();
         Process agent = startAgent(manager, "FABRIC_TOKEN", token);
         awaitOutput("Joined cluster");

@@ -105,8 +105,10 @@ class CommonTasksBrowserTest {
         runTask("approve a node", () -> {
             CreateTokenRequest request =
                     CreateTokenRequest.builder().needsApproval().build();
-            var issuing = fabric.managers.get(0).tokens().issue(Actor.system("test"), new RequestId("waits"), request);
-            fabric.nodes.join("gw-1", issuing.toCompletableFuture().join().text());
+            var manager = fabric.managers.get(0);
+            var issued = manager.tokens()
+                    .issue(manager.fabric().call(Actor.system("test"), new RequestId("waits")), request);
+            fabric.nodes.join("gw-1", issued.text());
             BrowserTestActions.button(page.locator(".issues"), "Approve").click();
             confirm("Approve");
             assertThat(page.locator("main")).containsText("Nothing needs attention");

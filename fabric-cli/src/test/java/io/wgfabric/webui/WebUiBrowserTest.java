@@ -16,7 +16,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.devices.QrDecoder;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInLink;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.ByteArrayInputStream;
 import java.net.URI;

@@ -2,7 +2,6 @@ package io.wgfabric.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -65,7 +64,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -89,17 +87,11 @@ class EmbeddedFabricTest {
     }
 
     private TokenIssuer.SignedToken issue(String id, CreateTokenRequest request) {
-        return fabric.tokens()
-                .issue(APPLICATION, new RequestId(id), request)
-                .toCompletableFuture()
-                .join();
+        return fabric.tokens().issue(fabric.fabric().call(APPLICATION, new RequestId(id)), request);
     }
 
     private JoinResponse join(JoinRequest request) {
-        return fabric.admission()
-                .join(request, "192.0.2.1")
-                .toCompletableFuture()
-                .join();
+        return fabric.admission().join(request, "192.0.2.1");
     }
 
     private static JoinRequest request(String token, String name, String id) {
@@ -156,8 +148,7 @@ class EmbeddedFabricTest {
                 null,
                 csr,
                 FeatureLevels.LATEST);
-        CompletionException thrown = assertThrows(CompletionException.class, () -> join(bad));
-        CommandRejectedException rejected = assertInstanceOf(CommandRejectedException.class, thrown.getCause());
+        CommandRejectedException rejected = assertThrows(CommandRejectedException.class, () -> join(bad));
         assertEquals(ProblemType.INVALID, rejected.rejection().reason());
         assertEquals(0, view().token(token.token().id()).orElseThrow().used());
     }
@@ -336,18 +327,13 @@ class EmbeddedFabricTest {
                 .plus(Lease.forCluster(2).ttl());
 
         tracker.update(view().nodes());
-        JoinResponse replacement = admission
-                .join(request(token.text(), "b", "j2"), "192.0.2.1")
-                .toCompletableFuture()
-                .join();
+        JoinResponse replacement = admission.join(request(token.text(), "b", "j2"), "192.0.2.1");
         now = tracker.silentSince(replacement.node().id())
                 .plus(Lease.forCluster(2).ttl());
         tracker.update(view().nodes());
-        var usedUp = admission
-                .join(request(token.text(), "worker", "j3"), "192.0.2.1")
-                .toCompletableFuture();
+        JoinRequest usedUp = request(token.text(), "worker", "j3");
 
-        assertThrows(CompletionException.class, usedUp::join);
+        assertThrows(CommandRejectedException.class, () -> admission.join(usedUp, "192.0.2.1"));
         assertEquals(replacement.node().id(), view().node(name).orElseThrow().id());
     }
 
@@ -376,10 +362,8 @@ class EmbeddedFabricTest {
         now = tracker.silentSince(replaced).plus(Lease.forCluster(3).ttl());
         tracker.update(view().nodes());
 
-        JoinResponse replacement = admission
-                .join(request(Objects.requireNonNull(tokens.get("acme")), "worker", "j2"), "192.0.2.1")
-                .toCompletableFuture()
-                .join();
+        JoinResponse replacement =
+                admission.join(request(Objects.requireNonNull(tokens.get("acme")), "worker", "j2"), "192.0.2.1");
 
         assertEquals("worker.acme", replacement.node().name().text());
         assertTrue(view().node(replaced).isEmpty());

@@ -306,12 +306,13 @@ public final class EmbeddedManager implements AutoCloseable {
         boolean isDiscovery = request.method().equals("POST") && request.path().equals(ClusterDiscovery.PATH);
         if (currentService != null) {
             return isDiscovery
-                    ? discovery.handle(request.body(), currentService.context())
+                    ? RestService.onVirtualThread(() -> discovery.handle(request.body(), currentService.context()))
                     : currentService.handle(request);
         }
-        return isDiscovery && uninitialized
-                ? discovery.handle(request.body(), memberAddresses())
-                : CompletableFuture.completedFuture(ProblemDetails.ofHttp(503).toResponse());
+        return CompletableFuture.completedFuture(
+                isDiscovery && uninitialized
+                        ? discovery.handle(request.body(), memberAddresses())
+                        : ProblemDetails.ofHttp(503).toResponse());
     }
 
     private List<String> memberAddresses() {
@@ -693,7 +694,12 @@ public final class EmbeddedManager implements AutoCloseable {
             EmbeddedManager manager = new EmbeddedManager(this, findSelf());
             if (hasListener) {
                 try {
-                    manager.listener = ManagerListener.load().listen(manager);
+                    manager.listener = ManagerListener.load()
+                            .listen(
+                                    manager.handler(),
+                                    manager.tls().context(),
+                                    manager.address(),
+                                    manager.settings.proxiesOrNone());
                 } catch (IOException e) {
                     throw new FabricException(
                             ProblemType.UNAVAILABLE,

@@ -14,6 +14,7 @@ import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.manager.internal.rest.InProcessTransport;
 import java.io.IOException;
 import java.util.List;
@@ -98,13 +99,9 @@ final class AuthorizerTest {
         String node = new TestPeer("box").join(fabric).id().text();
         decision = request -> CompletableFuture.completedFuture(false);
 
-        var outcome = InProcessTransport.contextOf(fabric)
-                .fabric()
-                .submit(Actor.application(node), new RequestId("leave"), new RemoveNode(new NodeId(node), "no"));
+        Call call = InProcessTransport.contextOf(fabric).fabric().call(Actor.application(node), new RequestId("leave"));
 
-        assertThrows(
-                CommandRejectedException.class,
-                () -> outcome.toCompletableFuture().join().orThrow());
+        assertThrows(CommandRejectedException.class, () -> call.submit(new RemoveNode(new NodeId(node), "no")));
     }
 
     @Test

@@ -21,8 +21,8 @@ import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.InProcessTransport;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -97,11 +97,7 @@ abstract class FabricTestBase {
     final NodeInfo joinAgent(String name, String endpoint) {
         String token = fabric.tokens().issue(options -> options.name(name)).token();
         var endpoints = new NodeEndpoints(List.of(Address.parse(endpoint)), 51820, 51821);
-        internals
-                .admission()
-                .join(joinRequest(token, endpoints), endpoint)
-                .toCompletableFuture()
-                .join();
+        internals.admission().join(joinRequest(token, endpoints), endpoint);
         return fabric.nodes().get(name);
     }
 

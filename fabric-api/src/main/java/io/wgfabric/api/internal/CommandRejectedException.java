@@ -1,5 +1,7 @@
 package io.wgfabric.api.internal;
 
+import io.wgfabric.api.ProblemType;
+
 /**
  * Thrown for a rejected command or request. A retry of a command with the same
  * request ID fails again.
@@ -12,6 +14,10 @@ public final class CommandRejectedException extends RuntimeException {
     public CommandRejectedException(CommandRejection rejection) {
         super(rejection.message());
         this.rejection = rejection;
+    }
+
+    public CommandRejectedException(ProblemType reason, String message) {
+        this(new CommandRejection(reason, message));
     }
 
     public CommandRejection rejection() {

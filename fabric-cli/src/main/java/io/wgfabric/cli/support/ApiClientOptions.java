@@ -3,7 +3,7 @@ package io.wgfabric.cli.support;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.client.internal.identity.CredentialFileConnection;
 import io.wgfabric.client.internal.rest.HttpTransport;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInLink;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.io.IOException;

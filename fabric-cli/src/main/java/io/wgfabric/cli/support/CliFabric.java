@@ -6,7 +6,7 @@ import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.client.internal.RestFabric;
 import io.wgfabric.client.internal.rest.HttpTransport;
 import io.wgfabric.client.internal.rest.RestClient;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInLink;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import tools.jackson.databind.JsonNode;

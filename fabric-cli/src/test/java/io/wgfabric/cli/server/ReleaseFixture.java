@@ -2,7 +2,7 @@ package io.wgfabric.cli.server;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.internal.cluster.Backup;
-import io.wgfabric.manager.internal.cluster.BackupRestorer;
+import io.wgfabric.manager.internal.recovery.BackupRestorer;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;

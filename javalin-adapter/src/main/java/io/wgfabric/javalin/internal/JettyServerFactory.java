@@ -54,16 +54,18 @@ public final class JettyServerFactory {
     private JettyServerFactory() {}
 
     /** Starts a server for all paths of an embedded manager, with the connection limits of a standalone one. */
-    public static AutoCloseable start(EmbeddedManager manager) throws Exception {
+    public static AutoCloseable start(
+            RequestHandler handler, SSLContext tls, InetSocketAddress address, ReverseProxySettings proxies)
+            throws Exception {
         ConnectionLimits limits = ConnectionLimits.DEFAULT;
-        var api = new JettyHandler("", withRootRedirect(manager.handler()), limits, ProblemDetails::toResponse);
-        var guard = new ConnectionLimitEnforcer(api, limits, proxiesOf(manager), manager.handler(), () -> {});
+        var api = new JettyHandler("", withRootRedirect(handler), limits, ProblemDetails::toResponse);
+        var guard = new ConnectionLimitEnforcer(api, limits, proxies, handler, () -> {});
         HttpConfiguration http = new HttpConfiguration();
         configure(http);
         Server server = new Server(createThreadPool());
         server.setErrorHandler(new ProblemDetailsErrorHandler(ProblemDetails::toResponse));
         server.setHandler(guard);
-        server.addConnector(connector(server, http, manager.tls().context(), manager.address(), guard));
+        server.addConnector(connector(server, http, tls, address, guard));
         try {
             server.start();
         } catch (Exception e) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -104,14 +105,15 @@ class FlowHeapTest {
                         }));
                     }
                     for (int i = 0; i < CONCURRENT_QUERIES; i++) {
-                        pending.add(store.query(FlowQuery.ALL.withLimit(FlowQuery.MAX_LIMIT), (from, to, port) -> true)
-                                .thenAccept(Json::write));
+                        pending.add(CompletableFuture.runAsync(
+                                () -> Json.write(
+                                        store.query(FlowQuery.ALL.withLimit(FlowQuery.MAX_LIMIT), (_, _, _) -> true)),
+                                Thread::startVirtualThread));
                     }
                     var unused = store.read(FlowCursor.START, 2_000);
                     pending.forEach(stage -> stage.toCompletableFuture().join());
                 }
-                FlowResult result =
-                        store.query(FlowQuery.ALL).toCompletableFuture().join();
+                FlowResult result = store.query(FlowQuery.ALL);
                 assertEquals(FlowQuery.ALL.limit(), result.records().size());
                 assertEquals(
                         ClusterLimits.MAX_USER_GROUPS,

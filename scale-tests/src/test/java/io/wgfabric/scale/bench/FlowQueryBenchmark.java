@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -97,9 +96,9 @@ public final class FlowQueryBenchmark {
         FabricStateReplica fabric = cluster.fabric();
         submit(fabric, new SetMeshSettings(MeshSettings.DEFAULT.withFlowLogs(true)));
         TokenId token = cluster.tokens()
-                .issue(ACTOR, new RequestId("token"), grants.unlimited().build())
-                .toCompletableFuture()
-                .join()
+                .issue(
+                        cluster.fabric().call(ACTOR, new RequestId("token")),
+                        grants.unlimited().build())
                 .token()
                 .id();
         for (int i = 0; i < NODES; i++) {
@@ -152,12 +151,12 @@ public final class FlowQueryBenchmark {
         return new FlowReport.Host(node.addresses().get(0), node.id(), node.name());
     }
 
-    private static void measure(String name, int expectedRecords, Supplier<CompletionStage<FlowResult>> query) {
+    private static void measure(String name, int expectedRecords, Supplier<FlowResult> query) {
         List<Long> millis = new ArrayList<>();
         long cpuBefore = cpuMillis();
         for (int i = 0; i < 5; i++) {
             long start = System.nanoTime();
-            FlowResult result = query.get().toCompletableFuture().join();
+            FlowResult result = query.get();
             millis.add(millisSince(start));
             assertEquals(expectedRecords, result.records().size(), name);
             assertEquals(0, result.dropped(), name);

@@ -20,6 +20,7 @@ import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 
@@ -71,9 +72,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .ttl(Duration.ofHours(6))
                 .build();
         String token = fabric.tokens()
-                .issue(ACTOR, requestId, request)
-                .toCompletableFuture()
-                .join()
+                .issue(fabric.fabric().call(ACTOR, requestId), request)
                 .text();
         MeshSettings policy =
                 MeshSettings.DEFAULT.withTopology(Topology.parse(System.getProperty("bench.topology", "hub")));
@@ -87,9 +86,12 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     @Override
     public CompletionStage<byte[]> append(byte[] request) {
-        return fabric.admission()
-                .join(Json.mapper().readValue(request, JoinRequest.class), "127.0.0.1")
-                .thenApply(response -> new byte[0]);
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    fabric.admission().join(Json.mapper().readValue(request, JoinRequest.class), "127.0.0.1");
+                    return new byte[0];
+                },
+                Thread::startVirtualThread);
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.wgfabric.lab;
 import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInLink;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;

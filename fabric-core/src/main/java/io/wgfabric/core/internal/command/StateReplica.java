@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 public interface StateReplica extends AutoCloseable {
 
     /**
-     * Submits a command to the cluster. Every manager applies commands in the same order.
+     * Submits one of the manager's own commands without blocking, and without asking the application's authorizer. A
+     * request uses a {@code Call} instead. Every manager applies commands in the same order.
      *
      * <p>The stage completes with the outcome once the command is durable on a quorum and visible in {@link #view()}. A
      * rejection is a normal result, not an exception. The stage fails with {@link UnavailableException} if the cluster

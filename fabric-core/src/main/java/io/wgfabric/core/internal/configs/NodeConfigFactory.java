@@ -5,7 +5,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
@@ -72,7 +71,7 @@ public final class NodeConfigFactory {
 
     private void requireRecipient(NodeId id) {
         Node node = view.node(id)
-                .orElseThrow(() -> RequestExecutor.rejection(
+                .orElseThrow(() -> new CommandRejectedException(
                         ProblemType.NODE_UNKNOWN,
                         view.removedNode(id)
                                 .map(removed -> "node " + removed.node().name() + " was removed from the cluster")
@@ -89,7 +88,7 @@ public final class NodeConfigFactory {
     }
 
     private static CommandRejectedException noConfig(Node node, String cause) {
-        return RequestExecutor.rejection(
+        return new CommandRejectedException(
                 ProblemType.NODE_WRONG_STATE, "node " + node.name() + " has no configuration: " + cause);
     }
 }

@@ -36,6 +36,7 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
@@ -56,8 +57,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -66,7 +65,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registers agentless WireGuard clients (devices). It also configures the gateway nodes that they connect to, and
- * delivers keys to those gateways. Rejected requests fail with {@link CommandRejectedException}. Thread-safe.
+ * delivers keys to those gateways. Methods block, and throw {@link CommandRejectedException} for a rejected request.
+ * Thread-safe.
  */
 public final class DeviceService {
     private final FabricStateReplica fabric;
@@ -92,26 +92,28 @@ public final class DeviceService {
      * Adds an agentless WireGuard client (device) for an authenticated API caller. A retry with the same request ID and
      * key returns the same device.
      */
-    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, AddDeviceRequest spec, PublicKey key) {
-        return ensureGateways(Boolean.TRUE.equals(spec.useExitNode()))
-                .thenCompose(view -> admit(view, actor, request, null, spec, key));
+    public DeviceConfig add(Call call, AddDeviceRequest spec, PublicKey key) {
+        return admit(ensureGateways(Boolean.TRUE.equals(spec.useExitNode())), call, null, spec, key);
     }
 
     /**
      * Adds a plain WireGuard client to the cluster using a join token. Rejections are counted rather than written to
      * the Raft log, because any client can cause them.
      */
-    public CompletionStage<DeviceConfig> join(
-            DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
-        JoinTokenCodec.Verification verification = keyring.tokens().verify(join.token());
-        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
-            rejections.record("join", invalid.rejection().reason(), remoteAddress);
-            return CompletableFuture.failedStage(new CommandRejectedException(invalid.rejection()));
-        }
-        TokenId token =
-                ((JoinTokenCodec.Verification.Valid) verification).token().id();
-        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress);
-        return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
+    public DeviceConfig join(DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
+        TokenId token = verifyToken(join.token(), remoteAddress);
+        Call call = fabric.call(new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress), request);
+        return admit(fabric.confirmedView(), call, token, join.device(), key);
+    }
+
+    private TokenId verifyToken(String text, String remoteAddress) {
+        return switch (keyring.tokens().verify(text)) {
+            case JoinTokenCodec.Verification.Valid valid -> valid.token().id();
+            case JoinTokenCodec.Verification.Invalid invalid -> {
+                rejections.record("join", invalid.rejection().reason(), remoteAddress);
+                throw new CommandRejectedException(invalid.rejection());
+            }
+        };
     }
 
     /**
@@ -120,40 +122,32 @@ public final class DeviceService {
      *
      * @param exit whether to require that they are exit nodes
      */
-    public CompletionStage<FabricStateView> ensureGateways(boolean exit) {
-        return fabric.freshView().thenCompose(view -> {
-            if (gatewaySettings(view) != null) {
-                return CompletableFuture.completedStage(view);
-            }
-            SetGateways initial = setGatewaysCommand(view, new GatewayChange(null, null, null, null, null));
-            requireExitNodes(
-                    exit,
-                    initial.nodes().stream()
-                            .flatMap(id -> view.node(id).stream())
-                            .toList());
-            return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), initial)
-                    .thenApply(outcome -> {
-                        // Another manager may have configured the gateways concurrently.
-                        if (gatewaySettings(fabric.view()) == null) {
-                            outcome.orThrow();
-                        }
-                        return fabric.view();
-                    });
-        });
+    public FabricStateView ensureGateways(boolean exit) {
+        FabricStateView view = fabric.confirmedView();
+        if (gatewaySettings(view) != null) {
+            return view;
+        }
+        SetGateways initial = setGatewaysCommand(view, new GatewayChange(null, null, null, null, null));
+        requireExitNodes(
+                exit,
+                initial.nodes().stream().flatMap(id -> view.node(id).stream()).toList());
+        CommandOutcome outcome = fabric.call(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()))
+                .trySubmit(initial);
+        // Another manager may have configured the gateways concurrently.
+        if (gatewaySettings(fabric.view()) == null) {
+            outcome.orThrow();
+        }
+        return fabric.view();
     }
 
-    private CompletionStage<DeviceConfig> admit(
-            FabricStateView view,
-            Actor actor,
-            RequestId request,
-            @Nullable TokenId token,
-            AddDeviceRequest spec,
-            PublicKey key) {
-        NodeId id = DeterministicIdGenerator.node(keyring.cluster(), actor.id(), request);
+    private DeviceConfig admit(
+            FabricStateView view, Call call, @Nullable TokenId token, AddDeviceRequest spec, PublicKey key) {
+        NodeId id =
+                DeterministicIdGenerator.node(keyring.cluster(), call.actor().id(), call.request());
         boolean exit = Boolean.TRUE.equals(spec.useExitNode());
         boolean ipv4Only = Boolean.TRUE.equals(spec.ipv4Only());
         if (view.node(id).isPresent()) {
-            return CompletableFuture.completedStage(config(view, id, key, exit, ipv4Only));
+            return config(view, id, key, exit, ipv4Only);
         }
         boolean usesPsk = view.cluster().orElseThrow().presharedKeys().enabled();
         Bytes presharedKey = usesPsk ? Bytes.of(SecretCipher.generateKey()) : null;
@@ -171,18 +165,15 @@ public final class DeviceService {
         int generation = view.sealingKeyState().generation();
         Command command = new AddDevice(token, device, generation, ipv4Only);
         // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
-        RequestId derivedRequestId = new RequestId("device:" + id);
-        return fabric.dryRun(actor, derivedRequestId, command)
-                .thenCompose(dryRun -> {
-                    if (token != null && dryRun instanceof CommandOutcome.Rejected rejected) {
-                        rejections.record("join", rejected.rejection().reason(), actor.remoteAddress());
-                        throw new CommandRejectedException(rejected.rejection());
-                    }
-                    requireExitNodes(exit, gateways(view));
-                    return fabric.submitOnce(actor, derivedRequestId, latest -> command);
-                })
-                .thenApply(CommandOutcome::orThrow)
-                .thenApply(accepted -> config(fabric.view(), id, key, exit, ipv4Only));
+        Call derived = call.withRequestId("device:" + id);
+        if (token != null && derived.dryRun(command) instanceof CommandOutcome.Rejected rejected) {
+            rejections.record(
+                    "join", rejected.rejection().reason(), call.actor().remoteAddress());
+            throw new CommandRejectedException(rejected.rejection());
+        }
+        requireExitNodes(exit, gateways(view));
+        derived.submitOnce(_ -> command);
+        return config(fabric.view(), id, key, exit, ipv4Only);
     }
 
     /** Returns whether a new device can route all its traffic through the gateways, or through the default ones. */
@@ -192,18 +183,13 @@ public final class DeviceService {
     }
 
     /** Returns {@link #offersExitNode} to the holder of a usable join token for devices, and rejects all others. */
-    public CompletionStage<Boolean> previewJoin(String token, String remoteAddress) {
-        JoinTokenCodec.Verification verification = keyring.tokens().verify(token);
-        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
-            rejections.record("join", invalid.rejection().reason(), remoteAddress);
-            return CompletableFuture.failedStage(new CommandRejectedException(invalid.rejection()));
-        }
-        TokenId id = ((JoinTokenCodec.Verification.Valid) verification).token().id();
-        return fabric.freshView()
-                .thenApply(view -> view.token(id)
-                        .filter(stored -> stored.role() == NodeRole.DEVICE && stored.isUsableAt(fabric.time()))
-                        .map(stored -> offersExitNode(view))
-                        .orElseThrow(() -> unusableToken(remoteAddress)));
+    public boolean previewJoin(String token, String remoteAddress) {
+        TokenId id = verifyToken(token, remoteAddress);
+        FabricStateView view = fabric.confirmedView();
+        return view.token(id)
+                .filter(stored -> stored.role() == NodeRole.DEVICE && stored.isUsableAt(fabric.time()))
+                .map(_ -> offersExitNode(view))
+                .orElseThrow(() -> unusableToken(remoteAddress));
     }
 
     private CommandRejectedException unusableToken(String remoteAddress) {
@@ -230,7 +216,7 @@ public final class DeviceService {
                 .orElseThrow(() -> invalid("this device was removed from the cluster before its configuration"
                         + " could be created; add the device again"));
         if (!device.keys().main().equals(key)) {
-            throw FabricStateReplica.requestIdReused();
+            throw Call.requestIdReused();
         }
         Cluster cluster = view.cluster().orElseThrow();
         DeviceRoutes routes = exit ? DeviceRoutes.FULL_TUNNEL : splitTunnelRoutes(view, cluster, device);
@@ -266,55 +252,57 @@ public final class DeviceService {
      * Sets the gateway nodes for agentless WireGuard clients (devices). A retry with the same request ID makes no
      * second key.
      */
-    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, GatewayChange spec) {
-        return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
+    public GatewayList setGateways(Call call, GatewayChange spec) {
+        return updateGateways(call, spec, view -> setGatewaysCommand(view, spec));
     }
 
     /**
      * Imports the peers of an existing WireGuard server as agentless clients. Skips peers that are already imported.
      */
-    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, ServerImport server) {
-        return updateGateways(actor, request, server, view -> importCommand(view, request, server));
+    public GatewayList importServer(Call call, ServerImport server) {
+        return updateGateways(call, server, view -> importCommand(view, call.request(), server));
     }
 
     /**
      * Validates an import without changing anything. Assumes that the gateways advertise the routes, offer to be hubs,
      * and have moved their own tunnels off the server's port.
      */
-    public CompletionStage<DeviceImportPreview> previewImport(Actor actor, RequestId request, ServerImport server) {
-        return fabric.freshView()
-                .thenApply(view -> rejectInvalid(() -> {
-                    ImportServer command = importCommand(view, request, server);
-                    List<Map.Entry<Actor, Command>> commands = new ArrayList<>();
-                    for (Node gateway : selectGateways(view, server.gateways())) {
-                        Set<Prefix> advertised = new TreeSet<>(gateway.routing().advertised());
-                        advertised.addAll(command.routes());
-                        if (!gateway.isManager()) {
-                            advertised.add(view.cluster().orElseThrow().pools().get(0));
-                        }
-                        Actor node = new Actor(
-                                gateway.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
-                                gateway.id().text(),
-                                "");
-                        commands.add(Map.entry(node, new AdvertiseRoutes(gateway.id(), List.copyOf(advertised))));
-                        int port = command.settings().port();
-                        NodeEndpoints own = gateway.endpoints();
-                        if (own.usesPort(port)) {
-                            int other = port > 2 ? port - 2 : port + 1;
-                            var moved = new NodeEndpoints(own.addresses(), other, other + 1, null, own.fixed());
-                            commands.add(Map.entry(node, new UpdateNode(gateway.id(), moved, gateway.services())));
-                        }
-                    }
-                    commands.add(Map.entry(actor, command));
-                    FabricStateView result = fabric.preview(commands);
-                    Map<PublicKey, Node> devices = devicesByKey(result);
-                    return new DeviceImportPreview(
-                            list(result),
-                            server.peers().stream()
-                                    .map(peer -> Objects.requireNonNull(devices.get(peer.publicKey()))
-                                            .name())
-                                    .toList());
-                }));
+    public DeviceImportPreview previewImport(Call call, ServerImport server) {
+        FabricStateView view = fabric.confirmedView();
+        return rejectInvalid(() -> previewImport(view, call, server));
+    }
+
+    private DeviceImportPreview previewImport(FabricStateView view, Call call, ServerImport server) {
+        ImportServer command = importCommand(view, call.request(), server);
+        List<Map.Entry<Actor, Command>> commands = new ArrayList<>();
+        for (Node gateway : selectGateways(view, server.gateways())) {
+            Set<Prefix> advertised = new TreeSet<>(gateway.routing().advertised());
+            advertised.addAll(command.routes());
+            if (!gateway.isManager()) {
+                advertised.add(view.cluster().orElseThrow().pools().get(0));
+            }
+            Actor node = new Actor(
+                    gateway.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
+                    gateway.id().text(),
+                    "");
+            commands.add(Map.entry(node, new AdvertiseRoutes(gateway.id(), List.copyOf(advertised))));
+            int port = command.settings().port();
+            NodeEndpoints own = gateway.endpoints();
+            if (own.usesPort(port)) {
+                int other = port > 2 ? port - 2 : port + 1;
+                var moved = new NodeEndpoints(own.addresses(), other, other + 1, null, own.fixed());
+                commands.add(Map.entry(node, new UpdateNode(gateway.id(), moved, gateway.services())));
+            }
+        }
+        commands.add(Map.entry(call.actor(), command));
+        FabricStateView result = fabric.preview(commands);
+        Map<PublicKey, Node> devices = devicesByKey(result);
+        return new DeviceImportPreview(
+                list(result),
+                server.peers().stream()
+                        .map(peer -> Objects.requireNonNull(devices.get(peer.publicKey()))
+                                .name())
+                        .toList());
     }
 
     private ImportServer importCommand(FabricStateView view, RequestId request, ServerImport server) {
@@ -394,16 +382,11 @@ public final class DeviceService {
         }
     }
 
-    private CompletionStage<GatewayList> updateGateways(
-            Actor actor, RequestId request, Record spec, Function<FabricStateView, Command> command) {
+    private GatewayList updateGateways(Call call, Record spec, Function<FabricStateView, Command> command) {
         // Sealing is randomized, so a retry is identified by the request body rather than by the command.
-        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), Json.write(spec));
-        return fabric.submitOnce(
-                        actor,
-                        new RequestId("gateways:" + hash.hex()),
-                        view -> rejectInvalid(() -> command.apply(view)))
-                .thenApply(CommandOutcome::orThrow)
-                .thenApply(accepted -> list(fabric.view()));
+        Bytes hash = Bytes.sha256(call.request().text().getBytes(StandardCharsets.UTF_8), Json.write(spec));
+        call.withRequestId("gateways:" + hash.hex()).submitOnce(view -> rejectInvalid(() -> command.apply(view)));
+        return list(fabric.view());
     }
 
     private SetGateways setGatewaysCommand(FabricStateView view, GatewayChange spec) {

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Token;
@@ -13,13 +14,11 @@ import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.replica.RequestExecutor;
 import java.time.Instant;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /** Issues single-use join tokens to the workloads and users whose identity the caller has verified. Thread-safe. */
 public final class EnrollmentService {
@@ -37,38 +36,33 @@ public final class EnrollmentService {
      *
      * @param jwtHash the hash of the JWT's signed part. A signature can be altered without becoming invalid
      */
-    public CompletionStage<String> admitWorkload(
+    public String admitWorkload(
             StoredJoinRule rule, Bytes jwtHash, String subject, Instant expires, String remoteAddress) {
         Actor actor = new Actor(Actor.Kind.SYSTEM, "join-rules", remoteAddress);
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), new RequestId(jwtHash.hex()));
-        var request = new RequestId("workload:" + UUID.randomUUID());
+        Call call = fabric.call(actor, new RequestId("workload:" + UUID.randomUUID()));
         var command =
                 new AdmitWorkload(id, rule.rule().name(), rule.provenance().created(), subject, expires);
-        return fabric.dryRun(actor, request, command)
-                .thenCompose(outcome -> outcome instanceof CommandOutcome.Accepted
-                        ? fabric.submit(actor, request, command)
-                        : CompletableFuture.completedStage(outcome))
-                .thenApplyAsync(
-                        outcome -> {
-                            boolean isUnused = fabric.view()
-                                    .token(id)
-                                    .filter(token ->
-                                            token.origin() == Token.Origin.JOIN_RULE && token.isUsableAt(fabric.time()))
-                                    .isPresent();
-                            if (!isUnused) {
-                                outcome.orThrow();
-                            }
-                            return sign(id);
-                        },
-                        fabric.workers());
+        CommandOutcome outcome = call.dryRun(command);
+        if (outcome instanceof CommandOutcome.Accepted) {
+            outcome = call.trySubmit(command);
+        }
+        boolean isUnused = fabric.view()
+                .token(id)
+                .filter(token -> token.origin() == Token.Origin.JOIN_RULE && token.isUsableAt(fabric.time()))
+                .isPresent();
+        if (!isUnused) {
+            outcome.orThrow();
+        }
+        return sign(id);
     }
 
     /** Returns a join token for a device that the user will own. */
-    public CompletionStage<String> enrollDevice(Actor user, RequestId request) {
-        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), user.id(), request);
-        return fabric.submit(user, request, new EnrollNode(id, NodeRole.DEVICE))
-                .thenApply(CommandOutcome::orThrow)
-                .thenApplyAsync(accepted -> sign(id), fabric.workers());
+    public String enrollDevice(Call user) {
+        TokenId id =
+                DeterministicIdGenerator.token(keyring.cluster(), user.actor().id(), user.request());
+        user.submit(new EnrollNode(id, NodeRole.DEVICE));
+        return sign(id);
     }
 
     /** Returns the secret text of a token that was created in an exchange. */
@@ -76,7 +70,7 @@ public final class EnrollmentService {
         FabricStateView view = fabric.view();
         Token token = view.token(id)
                 .filter(Token::isExchanged)
-                .orElseThrow(() -> RequestExecutor.rejection(
+                .orElseThrow(() -> new CommandRejectedException(
                         ProblemType.TOKEN_EXPIRED, "this enrollment has expired; start again"));
         return keyring.signToken(view, token);
     }

@@ -1,8 +1,6 @@
 package io.wgfabric.core.internal.identity;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -13,6 +11,7 @@ import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProviderWithSecret;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.SigningKeyNames;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -20,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the identity provider's settings and the secrets that sign-in needs. Thread-safe. */
@@ -50,20 +48,17 @@ public final class IdentityProviderStore {
     }
 
     /**
-     * Sets the provider, or fails with {@link io.wgfabric.api.internal.CommandRejectedException}.
+     * Sets the provider.
      *
      * @param secret a confidential client's new secret, or null to keep the stored one
      */
-    public CompletionStage<Void> set(
-            Actor actor, RequestId request, IdentityProvider provider, @Nullable String secret) {
-        CompletionStage<CommandOutcome> outcome = secret == null
-                ? fabric.submit(actor, request, new SetIdentityProvider(provider))
-                : fabric.submitOnce(actor, request, view -> command(view, provider, secret));
-        return outcome.thenAccept(result -> {
-            if (!result.orThrow().events().contains(new Event.IdentityProviderSet())) {
-                throw FabricStateReplica.requestIdReused();
-            }
-        });
+    public void set(Call call, IdentityProvider provider, @Nullable String secret) {
+        CommandOutcome.Accepted outcome = secret == null
+                ? call.submit(new SetIdentityProvider(provider))
+                : call.submitOnce(view -> command(view, provider, secret));
+        if (!outcome.events().contains(new Event.IdentityProviderSet())) {
+            throw Call.requestIdReused();
+        }
     }
 
     private Command command(FabricStateView view, IdentityProvider provider, String secret) {

@@ -1,6 +1,5 @@
 package io.wgfabric.core.internal.identity;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.identity.AccessItem;
@@ -8,7 +7,6 @@ import io.wgfabric.api.identity.UserInfo;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -16,92 +14,20 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.nodes.NodeOwner;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
-import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
-import io.wgfabric.core.internal.identity.IdentityCommands.RenameUser;
-import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
-import io.wgfabric.core.internal.identity.IdentityCommands.ResumeUser;
-import io.wgfabric.core.internal.identity.IdentityCommands.SetUserGroups;
-import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
-import io.wgfabric.core.internal.replica.RequestExecutor;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Manages users through the commands of the state machine. Its static methods serve the REST API's reads. */
+/** Finds and describes the users of a state. */
 public final class UserDirectory {
-    private final RequestExecutor requests;
 
-    public UserDirectory(RequestExecutor requests) {
-        this.requests = requests;
-    }
-
-    public CompletionStage<UserInfo> remove(Actor actor, RequestId request, String user, boolean keepInfrastructure) {
-        return update(actor, request, user, id -> new RemoveUser(id, keepInfrastructure));
-    }
-
-    public CompletionStage<UserInfo> restore(Actor actor, RequestId request, String user) {
-        return update(actor, request, user, RestoreUser::new);
-    }
-
-    public CompletionStage<UserInfo> suspend(Actor actor, RequestId request, String user, String reason) {
-        return update(actor, request, user, id -> new SuspendUser(id, reason));
-    }
-
-    public CompletionStage<UserInfo> resume(Actor actor, RequestId request, String user) {
-        return update(actor, request, user, ResumeUser::new);
-    }
-
-    public CompletionStage<UserInfo> link(Actor actor, RequestId request, String user, String issuer, String subject) {
-        Objects.requireNonNull(user, "user");
-        String newId = User.idOf(issuer, subject);
-        // A retry by name finds the user under the new ID, and must not submit another command.
-        return requests.execute(() -> requests.read(view -> view.user(user))
-                .thenCompose(found ->
-                        found.filter(current -> current.id().equals(newId)).isPresent()
-                                ? requests.read(view -> describer(view).apply(find(view, newId)))
-                                : requests.write(
-                                        actor,
-                                        request,
-                                        () -> new LinkUser(
-                                                found.filter(User::nameApproved)
-                                                        .map(User::id)
-                                                        .orElse(user),
-                                                issuer,
-                                                subject),
-                                        view -> describer(view).apply(find(view, newId)))));
-    }
-
-    public CompletionStage<UserInfo> rename(Actor actor, RequestId request, String user, String name) {
-        return update(actor, request, user, id -> new RenameUser(id, name));
-    }
-
-    public CompletionStage<UserInfo> setGroups(Actor actor, RequestId request, String user, Set<String> groups) {
-        SortedSet<String> sorted = new TreeSet<>(groups);
-        return update(actor, request, user, id -> new SetUserGroups(id, sorted));
-    }
-
-    private CompletionStage<UserInfo> update(
-            Actor actor, RequestId request, String user, Function<String, Command> command) {
-        Objects.requireNonNull(user, "user");
-        return requests.execute(() -> requests.read(view -> find(view, user).id())
-                .thenCompose(id -> requests.write(
-                        actor,
-                        request,
-                        () -> command.apply(id),
-                        view -> describer(view).apply(find(view, id)))));
-    }
+    private UserDirectory() {}
 
     /** Returns the user with an ID or name, or throws a rejection. */
     public static User find(FabricStateView view, String idOrName) {

@@ -1,10 +1,8 @@
 package io.wgfabric.core.internal.keys;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SealingKeyState;
@@ -13,12 +11,12 @@ import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.util.Arrays;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,13 +34,9 @@ public final class SealingKeyRotation {
         this.sealingKey = sealingKey;
     }
 
-    /**
-     * Replaces the key that encrypts the cluster's secrets. The stage completes with the state of the new key. If the
-     * rotation is rejected, the stage fails with {@link io.wgfabric.api.internal.CommandRejectedException} and nothing changes.
-     * A retry with the same request ID returns the original outcome.
-     */
-    public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {
-        return fabric.submitOnce(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
+    /** Replaces the sealing key, and returns its state. A retry with the same request ID returns the original outcome. */
+    public SealingKeyState rotate(Call call) {
+        return resultOf(call.submitOnce(this::command));
     }
 
     /** Returns the result of rotating the key that encrypts the cluster's secrets. */
@@ -53,7 +47,7 @@ public final class SealingKeyRotation {
                         rotated.generation(), fabric.view().sealingKeyState().wrapped());
             }
         }
-        throw FabricStateReplica.requestIdReused();
+        throw Call.requestIdReused();
     }
 
     private RotateSealingKey command(FabricStateView view) {

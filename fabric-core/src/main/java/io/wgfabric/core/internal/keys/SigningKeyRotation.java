@@ -1,19 +1,16 @@
 package io.wgfabric.core.internal.keys;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
 import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
-import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.protocol.internal.SigningKeyNames;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -26,38 +23,33 @@ import java.security.PublicKey;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Handles requests to rotate the cluster's signing keys. It starts rotations and can retire old keys early. The leader
- * controller performs the steps in between. Nodes need no notice of a new netmap signing key, because a trusted CA
+ * Starts rotations of the cluster's signing keys. The leader controller performs the further
+ * steps. Nodes need no notice of a new netmap signing key, because a trusted CA
  * certifies it. A new CA is announced in the netmap. Thread-safe.
  */
 public final class SigningKeyRotation {
-    private final FabricStateReplica fabric;
+
     private final ClusterKeyring keyring;
     private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
 
     public SigningKeyRotation(
-            FabricStateReplica fabric,
-            ClusterKeyring keyring,
-            Function<FabricStateView, Bytes> sealingKey,
-            InstantSource clock) {
-        this.fabric = fabric;
+            ClusterKeyring keyring, Function<FabricStateView, Bytes> sealingKey, InstantSource clock) {
+
         this.keyring = keyring;
         this.sealingKey = sealingKey;
         this.clock = clock;
     }
 
     /**
-     * Starts rotating a signing key. Completes with the new key generations, or fails with
-     * {@link io.wgfabric.api.internal.CommandRejectedException}. A retry with the same request ID does not generate another key.
+     * Starts rotating a signing key, and returns the new key generations. A retry with the same request ID does not
+     * generate another key.
      */
-    public CompletionStage<SigningKeyVersions> rotate(Actor actor, RequestId request, SigningKeyType key) {
-        return fabric.submitOnce(actor, request, view -> rotateCommand(view, key))
-                .thenApply(outcome -> resultOf(outcome.orThrow(), key));
+    public SigningKeyVersions rotate(Call call, SigningKeyType key) {
+        return resultOf(call.submitOnce(view -> rotateCommand(view, key)), key);
     }
 
     private static SigningKeyVersions resultOf(CommandOutcome.Accepted outcome, SigningKeyType key) {
@@ -68,7 +60,7 @@ public final class SigningKeyRotation {
                 return changed.keys();
             }
         }
-        throw FabricStateReplica.requestIdReused();
+        throw Call.requestIdReused();
     }
 
     private RotateSigningKey rotateCommand(FabricStateView view, SigningKeyType key) {
@@ -128,17 +120,5 @@ public final class SigningKeyRotation {
 
     private Bytes signerCertificate(CertificateAuthority ca, int generation, PublicKey key) {
         return Certificates.encode(ca.issueNetmapSigner(keyring.cluster(), generation, key, clock.instant()));
-    }
-
-    /**
-     * Retires an old signing key immediately, invalidating everything that it signed. Completes like {@link #rotate}.
-     */
-    public CompletionStage<SigningKeyVersions> retire(
-            Actor actor, RequestId request, SigningKeyType key, int generation) {
-        return fabric.submit(actor, request, new RetireSigningKey(key, generation))
-                .thenApply(outcome -> {
-                    outcome.orThrow();
-                    return fabric.view().signingKeyGenerations(key);
-                });
     }
 }

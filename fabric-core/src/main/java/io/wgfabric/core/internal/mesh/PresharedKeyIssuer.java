@@ -1,10 +1,8 @@
 package io.wgfabric.core.internal.mesh;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -14,6 +12,7 @@ import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.crypto.PresharedKeyDerivation;
 import io.wgfabric.core.internal.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetPresharedKeys;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -27,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Enables and disables WireGuard pre-shared keys (PSKs), and issues them to nodes. Thread-safe. */
@@ -40,14 +38,9 @@ public final class PresharedKeyIssuer {
         this.sealingKey = sealingKey;
     }
 
-    /**
-     * Enables or disables PSKs. Completes with the new PSK settings, or fails with
-     * {@link io.wgfabric.api.internal.CommandRejectedException}. A retry with the same request ID does not generate another
-     * secret.
-     */
-    public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean enabled) {
-        return fabric.submitOnce(actor, request, view -> command(view, enabled))
-                .thenApply(outcome -> resultOf(outcome.orThrow(), enabled));
+    /** Enables or disables PSKs. A retry with the same request ID does not generate another secret. */
+    public PresharedKeyState set(Call call, boolean enabled) {
+        return resultOf(call.submitOnce(view -> command(view, enabled)), enabled);
     }
 
     private static PresharedKeyState resultOf(CommandOutcome.Accepted outcome, boolean enabled) {
@@ -56,7 +49,7 @@ public final class PresharedKeyIssuer {
                 return set.keys();
             }
         }
-        throw FabricStateReplica.requestIdReused();
+        throw Call.requestIdReused();
     }
 
     private static PresharedKeyState keys(FabricStateView view) {

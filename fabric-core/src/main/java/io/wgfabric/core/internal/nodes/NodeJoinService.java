@@ -8,6 +8,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
@@ -26,11 +27,11 @@ import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
-import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
@@ -46,12 +47,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +61,10 @@ public final class NodeJoinService {
     /** How long a join waits for the lease of its predecessor to run out. An agent retries a join for 90 s. */
     private static final Duration MAX_NAME_WAIT = Duration.ofMinutes(1);
 
-    private static final Executor NEXT_POLL = CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);
+    private static final Duration NAME_POLL_INTERVAL = Duration.ofMillis(500);
+
+    /** A verified request to join. Its certificate is handed out only if the command is accepted. */
+    private record Applicant(Call call, JoinNode command, Bytes certificate) {}
 
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
@@ -93,51 +93,62 @@ public final class NodeJoinService {
     }
 
     /**
-     * Admits a node asynchronously; the cryptography runs on worker threads. If the join is rejected, the stage fails
-     * with {@link CommandRejectedException}, nothing changes and no token use is consumed.
+     * Admits a node, and blocks until the cluster has committed that.
      *
      * @param remoteAddress the client's network address, for the audit log
+     * @throws CommandRejectedException if the join is rejected, which consumes no token use
      */
-    public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress) {
-        return join(request, remoteAddress, fabric.workers());
+    public JoinResponse join(JoinRequest request, String remoteAddress) {
+        TokenId token = verifyToken(request.token(), remoteAddress);
+        // Anyone who has seen a spent token could fill the queue of computations with it.
+        Applicant applicant = isUsable(token)
+                ? fabric.compute(() -> verify(request, token, remoteAddress))
+                : verify(request, token, remoteAddress);
+        Call call = applicant.call();
+        try {
+            if (presence != null) {
+                replacePredecessor(call, applicant.command(), presence);
+            }
+            Revision revision = commit(call, applicant.command());
+            JoinResponse response = fabric.compute(
+                    () -> buildResponse(fabric.view(), applicant.command().node(), revision, applicant.certificate()));
+            String message = "Node {0} ({1}) joined from {2}, request {3}";
+            LOGGER.log(
+                    Level.INFO, message, response.node().name(), response.node().id(), remoteAddress, call.request());
+            return response;
+        } catch (RuntimeException e) {
+            // Only at debug level, because any client can cause this.
+            LOGGER.log(Level.DEBUG, "Join request {0} from {1} failed: {2}", call.request(), remoteAddress, e);
+            throw e;
+        }
     }
 
-    /** Like {@link #join(JoinRequest, String)}, but verifies the request on the given executor. */
-    public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress, Executor verifier) {
-        return CompletableFuture.completedFuture(request)
-                .thenComposeAsync(joinRequest -> verify(joinRequest, remoteAddress), verifier);
-    }
-
-    private CompletionStage<JoinResponse> verify(JoinRequest request, String remoteAddress) {
-        JoinToken token = verifyToken(request.token(), remoteAddress);
+    /** Also issues the certificate, so that a failure to do so cannot consume a token use. */
+    private Applicant verify(JoinRequest request, TokenId token, String remoteAddress) {
         PublicKey tlsKey;
         try {
             tlsKey = CertificateAuthority.verifyCsr(request.certificateRequest());
         } catch (CryptoException e) {
-            return rejectInvalid(e, remoteAddress);
+            rejections.record("join", ProblemType.INVALID, remoteAddress);
+            throw new CommandRejectedException(ProblemType.INVALID, String.valueOf(e.getMessage()));
         }
         RequestId requestId = JoinRequest.deriveRequestId(request.requestId(), tlsKey);
-        NodeId node =
-                DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
-        JoinNode command = new JoinNode(
-                token.id(),
-                node,
-                request.role(),
-                request.name(),
-                request.keys(),
-                request.endpoints(),
-                request.services());
-        Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-        CompletionStage<Void> vacated = presence == null
-                ? CompletableFuture.completedFuture(null)
-                : replacePredecessor(actor, requestId, command, presence, presence.now());
-        return vacated.thenCompose(
-                        ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
-                .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
+        NodeId node = DeterministicIdGenerator.node(keyring.cluster(), token.text(), requestId);
+        var command = new JoinNode(
+                token, node, request.role(), request.name(), request.keys(), request.endpoints(), request.services());
+        var identity = new NodeIdentity(keyring.cluster(), request.role(), node);
+        return new Applicant(
+                callOf(token, requestId, remoteAddress),
+                command,
+                keyring.ca().issueEncoded(tlsKey, identity, clock.instant()));
+    }
+
+    private Call callOf(TokenId token, RequestId request, String remoteAddress) {
+        return fabric.call(new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress), request);
     }
 
     /** Admits a plain WireGuard node for the embedding application. It gets no certificate, because it calls no API. */
-    CompletionStage<NodeId> joinPlain(
+    public NodeId joinPlain(
             RequestId clientRequest,
             String remoteAddress,
             String tokenText,
@@ -147,47 +158,35 @@ public final class NodeJoinService {
         // As in every join, a hash keeps the client's text out of the audit log.
         Bytes hash = Bytes.sha256(clientRequest.text().getBytes(StandardCharsets.UTF_8));
         RequestId request = new RequestId("join:" + hash.hex());
-        return CompletableFuture.supplyAsync(() -> verifyToken(tokenText, remoteAddress), fabric.workers())
-                .thenComposeAsync(
-                        token -> {
-                            NodeId node = DeterministicIdGenerator.node(
-                                    keyring.cluster(), token.id().text(), request);
-                            var command = new JoinNode(token.id(), node, NodeRole.PEER, name, keys, endpoints, null);
-                            Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-                            return admit(actor, request, command, () -> submit(actor, request, command))
-                                    .thenApply(joinedAt -> node);
-                        },
-                        fabric.workers());
+        TokenId token = verifyToken(tokenText, remoteAddress);
+        NodeId node = DeterministicIdGenerator.node(keyring.cluster(), token.text(), request);
+        commit(
+                callOf(token, request, remoteAddress),
+                new JoinNode(token, node, NodeRole.PEER, name, keys, endpoints, null));
+        return node;
     }
 
-    private JoinToken verifyToken(String text, String remoteAddress) {
-        JoinTokenCodec.Verification verification = keyring.tokens().verify(text);
-        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
-            rejections.record("join", invalid.rejection().reason(), remoteAddress);
-            throw new CommandRejectedException(invalid.rejection());
-        }
-        return ((JoinTokenCodec.Verification.Valid) verification).token();
+    private TokenId verifyToken(String text, String remoteAddress) {
+        return switch (keyring.tokens().verify(text)) {
+            case JoinTokenCodec.Verification.Valid valid -> valid.token().id();
+            case JoinTokenCodec.Verification.Invalid invalid -> {
+                rejections.record("join", invalid.rejection().reason(), remoteAddress);
+                throw new CommandRejectedException(invalid.rejection());
+            }
+        };
     }
 
     /** Returns whether a join token is currently valid according to the local replica. */
     public boolean wouldAdmit(String token) {
         return keyring.tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid
-                && fabric.view()
-                        .token(valid.token().id())
-                        .filter(stored -> stored.stateAt(fabric.time()) == TokenInfo.State.VALID)
-                        .isPresent();
+                && isUsable(valid.token().id());
     }
 
-    /** Logs the result of a join. Failures are logged at debug level, because any client can cause them. */
-    private static void logResult(
-            Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
-        if (response != null) {
-            JoinResponse.RegisteredNode node = response.node();
-            String message = "Node {0} ({1}) joined from {2}, request {3}";
-            LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.remoteAddress(), requestId);
-        } else {
-            LOGGER.log(Level.DEBUG, "Join request {2} from {0} failed: {1}", actor.remoteAddress(), failure, requestId);
-        }
+    private boolean isUsable(TokenId token) {
+        return fabric.view()
+                .token(token)
+                .filter(stored -> stored.stateAt(fabric.time()) == TokenInfo.State.VALID)
+                .isPresent();
     }
 
     /**
@@ -195,34 +194,43 @@ public final class NodeJoinService {
      * the same token and name. A token holder must not evict live nodes, so this waits until the old node either renews
      * its lease or loses it. A replica of a service does not wait, because any name suits it.
      */
-    private CompletionStage<Void> replacePredecessor(
-            Actor actor, RequestId requestId, JoinNode command, NodePresenceTracker tracker, Instant start) {
-        FabricStateView view = fabric.view();
-        Token token = Optional.ofNullable(command.token()).flatMap(view::token).orElse(null);
-        if (token == null || !token.isUsableAt(fabric.time()) || isRetry(command)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        NodeId predecessor = view.node(JoinHandler.preferredName(command.node(), command.name(), token))
-                .filter(node -> node.ephemeral() && token.id().equals(node.token()) && !node.isQuarantined())
-                .map(Node::id)
-                .orElse(null);
-        if (predecessor == null) {
-            return CompletableFuture.completedFuture(null);
-        }
-        if (tracker.mayGiveUpOn(predecessor, Duration.ZERO)) {
-            return removeIfAdmissible(actor, requestId, command, predecessor);
-        }
-        boolean isReplica = token.name() == null
-                && token.tags().stream()
-                        .anyMatch(view.cluster().orElseThrow().dns().services().values()::contains);
-        boolean isAlive = tracker.last(predecessor)
-                .filter(last -> last.at().isAfter(start))
-                .isPresent();
+    private void replacePredecessor(Call call, JoinNode command, NodePresenceTracker tracker) {
+        Instant start = tracker.now();
         Instant deadline = start.plus(MAX_NAME_WAIT);
-        return isReplica || isAlive || tracker.isMassFailure() || tracker.now().isAfter(deadline)
-                ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.runAsync(() -> {}, NEXT_POLL)
-                        .thenCompose(ignored -> replacePredecessor(actor, requestId, command, tracker, start));
+        while (true) {
+            FabricStateView view = fabric.view();
+            Token token =
+                    Optional.ofNullable(command.token()).flatMap(view::token).orElse(null);
+            if (token == null || !token.isUsableAt(fabric.time()) || isRetry(command)) {
+                return;
+            }
+            NodeId predecessor = view.node(JoinHandler.preferredName(command.node(), command.name(), token))
+                    .filter(node -> node.ephemeral() && token.id().equals(node.token()) && !node.isQuarantined())
+                    .map(Node::id)
+                    .orElse(null);
+            if (predecessor == null) {
+                return;
+            }
+            if (tracker.mayGiveUpOn(predecessor, Duration.ZERO)) {
+                removeIfAdmissible(call, command, predecessor);
+                return;
+            }
+            boolean isReplica = token.name() == null
+                    && token.tags().stream()
+                            .anyMatch(view.cluster()
+                                    .orElseThrow()
+                                    .dns()
+                                    .services()
+                                    .values()::contains);
+            boolean isAlive = tracker.last(predecessor)
+                    .filter(last -> last.at().isAfter(start))
+                    .isPresent();
+            if (isReplica || isAlive || tracker.isMassFailure() || tracker.now().isAfter(deadline)) {
+                return;
+            }
+            LockSupport.parkNanos(NAME_POLL_INTERVAL.toNanos());
+            fabric.requireRunning();
+        }
     }
 
     private boolean isRetry(JoinNode command) {
@@ -232,64 +240,33 @@ public final class NodeJoinService {
     }
 
     /** Removes a predecessor, unless the join would be rejected even without it. */
-    private CompletionStage<Void> removeIfAdmissible(
-            Actor actor, RequestId requestId, JoinNode command, NodeId predecessor) {
-        RequestId request = new RequestId("succeeded:" + predecessor);
-        RemoveNode remove = new RemoveNode(predecessor, MessageCode.EPHEMERAL_NODE_REPLACED.with());
-        return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
-            boolean failsAnyway = dryRun instanceof CommandOutcome.Rejected rejected
-                    && rejected.rejection().reason() != ProblemType.NAME_TAKEN
-                    && rejected.rejection().reason() != ProblemType.POOL_EXHAUSTED;
-            return isRetry(command) || failsAnyway
-                    ? CompletableFuture.completedFuture(null)
-                    : fabric.submit(Actor.system("admission"), request, remove).thenApply(outcome -> null);
-        });
-    }
-
-    private <T> CompletionStage<T> admit(
-            Actor actor, RequestId requestId, JoinNode command, Supplier<CompletionStage<T>> commit) {
-        if (rejections.shouldAudit(Objects.requireNonNull(command.token()))) {
-            return commit.get();
+    private void removeIfAdmissible(Call call, JoinNode command, NodeId predecessor) {
+        boolean failsAnyway = call.dryRun(command) instanceof CommandOutcome.Rejected rejected
+                && rejected.rejection().reason() != ProblemType.NAME_TAKEN
+                && rejected.rejection().reason() != ProblemType.POOL_EXHAUSTED;
+        if (!failsAnyway && !isRetry(command)) {
+            fabric.call(Actor.system("admission"), new RequestId("succeeded:" + predecessor))
+                    .trySubmit(new RemoveNode(predecessor, MessageCode.EPHEMERAL_NODE_REPLACED.with()));
         }
-        return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
-            if (dryRun instanceof CommandOutcome.Rejected rejected) {
-                rejections.record("join", rejected.rejection().reason(), actor.remoteAddress());
-                throw new CommandRejectedException(rejected.rejection());
-            }
-            return commit.get();
-        });
     }
 
-    private CompletionStage<JoinResponse> commit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
-        NodeIdentity identity = new NodeIdentity(keyring.cluster(), command.role(), command.node());
+    /** Commits a join, and returns the oldest revision that the node's first netmap may have. */
+    private Revision commit(Call call, JoinNode command) {
+        TokenId token = Objects.requireNonNull(command.token());
+        // Only the first rejections of a token reach the audit log. The others are counted.
+        if (!rejections.shouldAudit(token) && call.dryRun(command) instanceof CommandOutcome.Rejected rejected) {
+            rejections.record(
+                    "join", rejected.rejection().reason(), call.actor().remoteAddress());
+            throw new CommandRejectedException(rejected.rejection());
+        }
         Revision submittedAt = fabric.view().revision();
-        // Issue the certificate first, so that a failure does not consume a token use. It is returned only if the node
-        // is admitted.
-        Bytes certificate = keyring.ca().issueEncoded(tlsKey, identity, clock.instant());
-        return submit(actor, requestId, command)
-                .thenApplyAsync(
-                        joinedAt -> {
-                            // A retry returns the revision of the original join, whose netmap would be out of date.
-                            Revision minRevision = joinedAt.isBefore(submittedAt) ? submittedAt : joinedAt;
-                            return buildResponse(fabric.view(), command.node(), minRevision, certificate);
-                        },
-                        fabric.workers());
-    }
-
-    /** Submits a join, and returns the revision at which the node joined. */
-    private CompletionStage<Revision> submit(Actor actor, RequestId requestId, JoinNode command) {
-        return fabric.submitBatched(actor, requestId, command).thenApply(outcome -> {
-            if (outcome instanceof CommandOutcome.Rejected && command.token() != null) {
-                rejections.recordAudited(command.token());
-            }
-            return outcome.orThrow().revision();
-        });
-    }
-
-    private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
-        rejections.record("join", ProblemType.INVALID, remoteAddress);
-        return CompletableFuture.failedFuture(new CommandRejectedException(
-                new CommandRejection(ProblemType.INVALID, String.valueOf(e.getMessage()))));
+        CommandOutcome outcome = call.trySubmitBatched(command);
+        if (outcome instanceof CommandOutcome.Rejected) {
+            rejections.recordAudited(token);
+        }
+        // A retry returns the revision of the original join, whose netmap would be out of date.
+        Revision joinedAt = outcome.orThrow().revision();
+        return joinedAt.isBefore(submittedAt) ? submittedAt : joinedAt;
     }
 
     private JoinResponse buildResponse(FabricStateView view, NodeId id, Revision minRevision, Bytes certificate) {

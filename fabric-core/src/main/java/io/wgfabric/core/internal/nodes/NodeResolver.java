@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.nodes;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -10,7 +11,6 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicySelector.Kind;
-import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.util.Comparator;
 import java.util.List;
@@ -129,7 +129,7 @@ public final class NodeResolver {
     /** Like {@link #find}, but rejects the request with {@link ProblemType#NODE_UNKNOWN} if there is no such node. */
     public Node require(String idOrName) {
         return find(idOrName)
-                .orElseThrow(() -> RequestExecutor.rejection(
+                .orElseThrow(() -> new CommandRejectedException(
                         ProblemType.NODE_UNKNOWN,
                         parseName(idOrName)
                                 .flatMap(this::describeOtherName)

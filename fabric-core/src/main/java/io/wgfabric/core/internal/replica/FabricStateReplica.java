@@ -1,18 +1,18 @@
 package io.wgfabric.core.internal.replica;
 
+import static io.wgfabric.core.internal.replica.Futures.await;
+
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Authorizer;
-import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.internal.CommandRejectedException;
-import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.StateReplica;
-import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
@@ -20,7 +20,6 @@ import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.core.internal.state.ApplyResult;
 import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.core.internal.state.IdempotencyTable;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
 import java.lang.System.Logger;
@@ -41,17 +40,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -91,10 +92,10 @@ public final class FabricStateReplica implements StateReplica {
     private final ThreadPoolExecutor workers;
     private final BatchingExecutor batchingExecutor;
 
-    /** The pending {@link #awaitStatus} calls. */
-    private final Set<Runnable> statusWaiters = ConcurrentHashMap.newKeySet();
+    /** Wakes the threads in {@link #awaitUntil}. */
+    private final Set<Semaphore> waiters = ConcurrentHashMap.newKeySet();
 
-    private final CompletableFuture<String> stopReason = new CompletableFuture<>();
+    private final AtomicReference<@Nullable String> stopReason = new AtomicReference<>();
     private final AtomicBoolean notifying = new AtomicBoolean();
 
     private volatile FabricState state = FabricState.empty();
@@ -141,7 +142,7 @@ public final class FabricStateReplica implements StateReplica {
             ReplicatedLog log, CommandProcessor processor, InstantSource clock, int supportedLevel) {
         FabricStateReplica fabric = new FabricStateReplica(log, processor, clock, supportedLevel);
         log.onBroadcast(fabric::dispatchDatagram);
-        log.onStatusChange(() -> fabric.statusWaiters.forEach(Runnable::run));
+        log.onStatusChange(fabric::wakeWaiters);
         log.start(fabric.new StateApplier());
         var unused = fabric.notifier.scheduleWithFixedDelay(
                 fabric::tick, 0, ClusterClock.TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -214,7 +215,7 @@ public final class FabricStateReplica implements StateReplica {
 
     private void halt(Throwable cause) {
         haltCause = cause;
-        stopReason.complete("this replica has halted; use another manager. Cause: " + cause.getMessage());
+        stop("this replica has halted; use another manager. Cause: " + cause.getMessage());
         LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
     }
 
@@ -233,11 +234,6 @@ public final class FabricStateReplica implements StateReplica {
         consistency.requireConsistent();
     }
 
-    private CompletionStage<byte[]> append(byte[] entry) {
-        requireConsistent();
-        return log.append(entry, TIMEOUT).thenApply(consistency::requireTrusted);
-    }
-
     private CompletionStage<Void> barrier() {
         return CompletableFuture.runAsync(this::requireConsistent, Runnable::run)
                 .thenCompose(ignored -> log.barrier(TIMEOUT))
@@ -249,77 +245,85 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     /**
-     * Returns a stage that completes once the Raft status meets a condition, which is tested whenever the leader, the
-     * term or the voters change. After {@link #TIMEOUT}, it tells whether the condition holds by then.
+     * Blocks until a condition holds, the timeout passes or this replica stops, and returns whether it holds. The
+     * condition is tested after each change of the state, the leader, the term or the voters.
      */
-    public CompletionStage<Boolean> awaitStatus(Predicate<RaftMemberStatus> condition) {
-        CompletableFuture<Boolean> met = new CompletableFuture<>();
-        Runnable test = () -> {
-            if (condition.test(log.status())) {
-                met.complete(true);
+    public boolean awaitUntil(BooleanSupplier condition, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        var changed = new Semaphore(0);
+        waiters.add(changed);
+        try {
+            while (!condition.getAsBoolean()) {
+                long remainingNanos = deadline - System.nanoTime();
+                if (remainingNanos <= 0 || stopReason.get() != null) {
+                    return false;
+                }
+                var _ = changed.tryAcquire(remainingNanos, TimeUnit.NANOSECONDS);
+                changed.drainPermits();
             }
-        };
-        statusWaiters.add(test);
-        test.run();
-        return met.completeOnTimeout(false, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .thenApply(inTime -> {
-                    statusWaiters.remove(test);
-                    return inTime || condition.test(log.status());
-                });
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        } finally {
+            waiters.remove(changed);
+        }
+    }
+
+    private void wakeWaiters() {
+        waiters.forEach(Semaphore::release);
     }
 
     public @Nullable Throwable haltCause() {
         return haltCause;
     }
 
-    /**
-     * Returns a stage that completes with the reason once this replica is closed or has halted. Dependent actions may
-     * run on a log thread and must not block.
-     */
-    public CompletionStage<String> stopped() {
-        return stopReason.minimalCompletionStage();
+    /** Throws {@link UnavailableException} if this replica is closed or has halted. */
+    public void requireRunning() {
+        String reason = stopReason.get();
+        if (reason != null) {
+            throw new UnavailableException(reason, false, null);
+        }
+    }
+
+    private void stop(String reason) {
+        stopReason.compareAndSet(null, reason);
+        wakeWaiters();
+    }
+
+    /** Returns the means for a request to change the state. */
+    public Call call(Actor actor, RequestId request) {
+        return new Call(this, actor, request);
     }
 
     @Override
     public CompletionStage<CommandOutcome> submit(Actor actor, RequestId request, Command command) {
-        return submit(actor, request, command, Runnable::run);
+        return append(actor, request, command, false);
     }
 
-    /**
-     * Submits a command that may be written to the Raft log together with other commands. The call is asynchronous.
-     * Commands passed to {@link #submit} later may overtake it.
-     */
-    public CompletionStage<CommandOutcome> submitBatched(Actor actor, RequestId request, Command command) {
-        return submit(actor, request, command, batchingExecutor);
-    }
-
-    private CompletionStage<CommandOutcome> submit(
-            Actor actor, RequestId request, Command command, Executor appendExecutor) {
+    /** Returns whether the embedding application allows a command. Blocks until it has decided. */
+    boolean isAuthorized(Actor actor, Command command) {
         Authorizer currentAuthorizer = authorizer;
         Authorizer.AuthorizationRequest attempt =
                 currentAuthorizer == null ? null : processor.authorizationRequest(view(), actor, command);
         if (currentAuthorizer == null || attempt == null) {
-            return propose(actor, request, command, appendExecutor);
+            return true;
         }
-        return CompletableFuture.completedFuture(attempt)
-                .thenCompose(currentAuthorizer::allow)
-                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .exceptionally(failure -> {
-                    LOGGER.log(
-                            Level.WARNING,
-                            "Command not applied: the embedding application's "
-                                    + "authorization callback failed or timed out",
-                            failure);
-                    throw notApplied("application authorizer failed or timed out", failure);
-                })
-                .thenCompose(allowed -> allowed
-                        ? propose(actor, request, command, appendExecutor)
-                        : denied("permission denied by the host application's authorization check"));
-    }
-
-    private CompletionStage<CommandOutcome> denied(String message) {
-        CommandRejection rejection = new CommandRejection(ProblemType.NOT_ALLOWED, message);
-        return CompletableFuture.completedFuture(new CommandOutcome.Rejected(state.revision(), rejection));
+        try {
+            return currentAuthorizer
+                    .allow(attempt)
+                    .toCompletableFuture()
+                    .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException | InterruptedException | RuntimeException e) {
+            if (e instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
+            LOGGER.log(
+                    Level.WARNING,
+                    "Command not applied: the embedding application's authorization callback failed or timed out",
+                    e);
+            throw notApplied("application authorizer failed or timed out", e);
+        }
     }
 
     private static ReplicatedLogException notApplied(String message, Throwable cause) {
@@ -332,25 +336,20 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     /**
-     * Returns the executor for cryptography and encoding. It keeps that work off the callers' threads and the Raft
-     * log's threads. Tasks must not block.
+     * Runs cryptography or other long work for a write, and blocks until it is done. Virtual threads are neither limited
+     * nor preempted, so such work has one platform thread per CPU. It must not block.
      */
-    public Executor workers() {
-        return workers;
+    public <T> T compute(Supplier<T> work) {
+        return await(CompletableFuture.supplyAsync(work, workers));
     }
 
-    /** Returns the number of tasks that wait for the {@link #workers}. */
+    /** Returns the number of tasks that wait in {@link #compute}. */
     public int workerBacklog() {
         return workers.getQueue().size();
     }
 
-    private CompletionStage<CommandOutcome> propose(
-            Actor actor, RequestId request, Command command, Executor appendExecutor) {
-        // This replica may not have learned yet that the level was raised.
-        return exceedsFeatureLevel(state, command)
-                ? barrier()
-                        .thenComposeAsync(ignored -> checkAndAppend(actor, request, command, appendExecutor), workers)
-                : checkAndAppend(actor, request, command, appendExecutor);
+    boolean exceedsFeatureLevel(Command command) {
+        return exceedsFeatureLevel(state, command);
     }
 
     private static boolean exceedsFeatureLevel(FabricState state, Command command) {
@@ -358,8 +357,8 @@ public final class FabricStateReplica implements StateReplica {
         return cluster != null && cluster.featureLevel() < command.requiredFeatureLevel();
     }
 
-    private CompletionStage<CommandOutcome> checkAndAppend(
-            Actor actor, RequestId request, Command command, Executor appendExecutor) {
+    /** Hands a command to the log. If {@code batched} is set, later commands may overtake it. */
+    CompletionStage<CommandOutcome> append(Actor actor, RequestId request, Command command, boolean batched) {
         byte[] bytes;
         try {
             bytes = encode(actor, request, command);
@@ -375,8 +374,13 @@ public final class FabricStateReplica implements StateReplica {
             return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
-                .thenComposeAsync(this::append, appendExecutor)
+                .thenComposeAsync(this::appendEntry, batched ? batchingExecutor : Runnable::run)
                 .thenApply(StateCodec::decodeOutcome);
+    }
+
+    private CompletionStage<byte[]> appendEntry(byte[] entry) {
+        requireConsistent();
+        return log.append(entry, TIMEOUT).thenApply(consistency::requireTrusted);
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
@@ -404,10 +408,10 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     /** Evaluates a command against the up-to-date state without appending it to the log. */
-    public CompletionStage<CommandOutcome> dryRun(Actor actor, RequestId request, Command command) {
-        return barrier()
-                .thenApply(ignored ->
-                        processor.apply(state, encode(actor, request, command)).outcome());
+    CommandOutcome dryRun(Actor actor, RequestId request, Command command) {
+        return processor
+                .apply(confirmedState(), encode(actor, request, command))
+                .outcome();
     }
 
     /**
@@ -426,42 +430,6 @@ public final class FabricStateReplica implements StateReplica {
         return new ReplicatedStateView(result);
     }
 
-    /**
-     * Submits a command at most once per request ID. The command is built from the latest state. Use this for commands
-     * with random data, which differ on every attempt. A retry returns the original outcome, so the caller must check
-     * its events to confirm that it came from the same kind of command.
-     */
-    public CompletionStage<CommandOutcome> submitOnce(
-            Actor actor, RequestId request, Function<FabricStateView, Command> commandFactory) {
-        return findOutcome(actor, request)
-                .thenCompose(previous -> previous.isPresent()
-                        ? CompletableFuture.completedFuture(previous.get())
-                        : submit(actor, request, commandFactory.apply(view()))
-                                .thenCompose(outcome -> isReused(outcome)
-                                        // A concurrent request with the same ID committed first.
-                                        ? findOutcome(actor, request).thenApply(original -> original.orElse(outcome))
-                                        : CompletableFuture.completedFuture(outcome)));
-    }
-
-    /** Returns the exception for a reused request ID. The ID's first use was for a different kind of request. */
-    public static CommandRejectedException requestIdReused() {
-        return new CommandRejectedException(new CommandRejection(
-                ProblemType.REQUEST_ID_REUSED,
-                "this idempotency key was already used for a different request; use a new one"));
-    }
-
-    private static boolean isReused(CommandOutcome outcome) {
-        return outcome instanceof CommandOutcome.Rejected rejected
-                && rejected.rejection().reason() == ProblemType.REQUEST_ID_REUSED;
-    }
-
-    private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
-        IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
-        return barrier()
-                .thenApply(ignored ->
-                        Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));
-    }
-
     @Override
     public FabricStateView view() {
         return new ReplicatedStateView(state);
@@ -472,9 +440,16 @@ public final class FabricStateReplica implements StateReplica {
         return barrier().thenApply(ignored -> view());
     }
 
-    /** Returns the complete cluster state after a quorum has confirmed that it is current. Used for backups. */
-    public CompletionStage<FabricState> freshState() {
-        return barrier().thenApply(ignored -> state);
+    /** Blocks until a quorum has confirmed that the state is current, and returns it. */
+    public FabricStateView confirmedView() {
+        return new ReplicatedStateView(confirmedState());
+    }
+
+    /** Like {@link #confirmedView}, but returns the complete state, as a backup needs it. */
+    public FabricState confirmedState() {
+        requireRunning();
+        await(barrier());
+        return state;
     }
 
     @Override
@@ -495,7 +470,7 @@ public final class FabricStateReplica implements StateReplica {
 
     @Override
     public void close() {
-        stopReason.complete("fabric is closed");
+        stop("fabric is closed");
         log.close();
         notifier.shutdownNow();
         workers.shutdown();
@@ -576,6 +551,7 @@ public final class FabricStateReplica implements StateReplica {
                 checkpoint = newState;
             }
             state = newState;
+            wakeWaiters();
             notifyWatchers();
         }
 

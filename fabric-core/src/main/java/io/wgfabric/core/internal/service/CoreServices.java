@@ -1,5 +1,7 @@
 package io.wgfabric.core.internal.service;
 
+import static io.wgfabric.core.internal.replica.Futures.await;
+
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.ProblemType;
@@ -18,19 +20,13 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.StateReplica;
 import io.wgfabric.core.internal.configs.NetmapPublisher;
-import io.wgfabric.core.internal.identity.UserDirectory;
-import io.wgfabric.core.internal.ipam.IpamService;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.machine.ReplicaFactory;
 import io.wgfabric.core.internal.nodes.NodeJoinService;
-import io.wgfabric.core.internal.nodes.NodeService;
-import io.wgfabric.core.internal.policy.PolicyStore;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.replica.RequestExecutor;
-import io.wgfabric.core.internal.services.ServiceRegistry;
 import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.OperatorCredential;
@@ -38,11 +34,9 @@ import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 
-/** The asynchronous services on top of one replica, through which the REST API changes the cluster. */
+/** One replica, and the services that issue join tokens and admit nodes on it. */
 public final class CoreServices implements AutoCloseable {
     private static final long RETRY_NANOS = 50_000_000;
 
@@ -51,10 +45,6 @@ public final class CoreServices implements AutoCloseable {
     private final NetmapPublisher netmaps;
     private final RejectedRequestAuditor rejections;
     private final TokenIssuer tokens;
-    private final NodeService nodes;
-    private final PolicyStore policy;
-    private final IpamService ipam;
-    private final RequestExecutor requests;
     private final NodeJoinService admission;
 
     /** Creates an instance from a manager's components.  */
@@ -69,11 +59,7 @@ public final class CoreServices implements AutoCloseable {
         this.netmaps = netmaps;
         this.rejections = rejections;
         this.admission = admission;
-        requests = new RequestExecutor(fabric);
-        tokens = new TokenIssuer(fabric, requests, keyring);
-        nodes = new NodeService(fabric, requests, admission);
-        policy = new PolicyStore(fabric, requests);
-        ipam = new IpamService(requests);
+        tokens = new TokenIssuer(keyring);
     }
 
     private static CoreServices of(FabricStateReplica fabric, Bytes sealingKey) {
@@ -119,25 +105,19 @@ public final class CoreServices implements AutoCloseable {
      * Returns whether the cluster still needs to be created. A quorum must confirm that it does not exist. Retries
      * while members connect.
      */
-    private static boolean needsBootstrap(StateReplica fabric) {
+    private static boolean needsBootstrap(FabricStateReplica fabric) {
         long deadline = System.nanoTime() + FabricStateReplica.TIMEOUT.toNanos();
         while (fabric.view().cluster().isEmpty()) {
             try {
-                return fabric.freshView().toCompletableFuture().join().cluster().isEmpty();
-            } catch (CompletionException e) {
-                boolean noQuorum =
-                        e.getCause() instanceof ReplicatedLogException logException && logException.isNoQuorum();
-                if (!noQuorum || Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
-                    throw unwrap(e);
+                return fabric.confirmedView().cluster().isEmpty();
+            } catch (ReplicatedLogException e) {
+                if (!e.isNoQuorum() || Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
+                    throw e;
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
         return false;
-    }
-
-    private static RuntimeException unwrap(CompletionException e) {
-        return e.getCause() instanceof RuntimeException cause ? cause : e;
     }
 
     private static void bootstrap(StateReplica fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
@@ -157,14 +137,6 @@ public final class CoreServices implements AutoCloseable {
         outcome.orThrow();
     }
 
-    private static CommandOutcome await(CompletionStage<CommandOutcome> stage) {
-        try {
-            return stage.toCompletableFuture().join();
-        } catch (CompletionException e) {
-            throw unwrap(e);
-        }
-    }
-
     public void setAuthorizer(Authorizer authorizer) {
         fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
@@ -176,26 +148,6 @@ public final class CoreServices implements AutoCloseable {
 
     public TokenIssuer tokens() {
         return tokens;
-    }
-
-    public IpamService ipam() {
-        return ipam;
-    }
-
-    public NodeService nodes() {
-        return nodes;
-    }
-
-    public UserDirectory users() {
-        return new UserDirectory(requests);
-    }
-
-    public PolicyStore policy() {
-        return policy;
-    }
-
-    public ServiceRegistry services() {
-        return new ServiceRegistry(requests);
     }
 
     public ClusterId clusterId() {

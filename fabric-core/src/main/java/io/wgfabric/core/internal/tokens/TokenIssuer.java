@@ -1,28 +1,23 @@
 package io.wgfabric.core.internal.tokens;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.CommandRejectedException;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.tokens.TokenInfo;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
-import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
-import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Creates join tokens in the replicated state, and signs them with the token key. */
@@ -37,42 +32,19 @@ public final class TokenIssuer {
 
     private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
 
-    private final FabricStateReplica fabric;
-    private final RequestExecutor requests;
     private final ClusterKeyring keyring;
 
-    public TokenIssuer(FabricStateReplica fabric, RequestExecutor requests, ClusterKeyring keyring) {
-        this.fabric = fabric;
-        this.requests = requests;
+    public TokenIssuer(ClusterKeyring keyring) {
         this.keyring = keyring;
     }
 
-    public CompletionStage<SignedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
-        Objects.requireNonNull(actor, "actor");
-        Objects.requireNonNull(request, "request");
-        Objects.requireNonNull(spec, "spec");
-        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
-        return requests.write(actor, request, () -> toCommand(id, spec), view -> {
-            Token token = view.token(id).orElseThrow();
-            return new SignedToken(info(token), keyring.signToken(view, token));
-        });
-    }
-
-    public CompletionStage<TokenInfo> revoke(Actor actor, RequestId request, TokenId token, boolean cascade) {
-        Command revoke = new RevokeToken(token, cascade);
-        return requests.write(
-                actor,
-                request,
-                () -> revoke,
-                view -> view.token(token)
-                        .map(this::info)
-                        .orElseThrow(() -> RequestExecutor.rejection(
-                                ProblemType.TOKEN_UNKNOWN,
-                                "token " + token + " was revoked, and has since been deleted")));
-    }
-
-    private TokenInfo info(Token token) {
-        return token.toInfo(fabric.time());
+    public SignedToken issue(Call call, CreateTokenRequest spec) {
+        TokenId id =
+                DeterministicIdGenerator.token(keyring.cluster(), call.actor().id(), call.request());
+        call.submit(toCommand(id, spec));
+        FabricStateView view = call.fabric().view();
+        Token token = view.token(id).orElseThrow();
+        return new SignedToken(token.toInfo(call.fabric().time()), keyring.signToken(view, token));
     }
 
     private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
@@ -126,6 +98,6 @@ public final class TokenIssuer {
     }
 
     private static CommandRejectedException invalid(String message) {
-        return RequestExecutor.rejection(ProblemType.INVALID, message);
+        return new CommandRejectedException(ProblemType.INVALID, message);
     }
 }

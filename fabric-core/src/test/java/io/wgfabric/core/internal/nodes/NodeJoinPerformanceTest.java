@@ -100,11 +100,8 @@ class NodeJoinPerformanceTest {
 
     private final String token = fabric.tokens()
             .issue(
-                    Actor.application("test"),
-                    new RequestId("token"),
+                    fabric.fabric().call(Actor.application("test"), new RequestId("token")),
                     CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(1), 0))
-            .toCompletableFuture()
-            .join()
             .text();
 
     private ReplicatedLog countingLog(ReplicatedLog log) {
@@ -139,12 +136,7 @@ class NodeJoinPerformanceTest {
                 null,
                 CERTIFICATE_REQUEST,
                 FeatureLevels.LATEST);
-        return fabric.admission()
-                .join(request, "192.0.2.1")
-                .toCompletableFuture()
-                .join()
-                .node()
-                .id();
+        return fabric.admission().join(request, "192.0.2.1").node().id();
     }
 
     private static PublicKey key(int number) {

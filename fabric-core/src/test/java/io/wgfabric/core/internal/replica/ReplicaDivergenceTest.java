@@ -14,7 +14,6 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.UnavailableException;
-import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -239,7 +238,7 @@ class ReplicaDivergenceTest {
     }
 
     private FabricState state(String id) {
-        return replica(id).freshState().toCompletableFuture().join();
+        return replica(id).confirmedState();
     }
 
     /** Submits a new command through the first member and delivers it to the given members only. */
@@ -279,9 +278,7 @@ class ReplicaDivergenceTest {
         recipients = Set.of(id);
         CoreServices fabric = Objects.requireNonNull(fabrics.get(id));
         for (CompletionStage<?> request : List.of(
-                submit(id),
-                replica(id).freshView(),
-                new RequestExecutor(fabric.fabric()).read(FabricStateView::pools))) {
+                submit(id), replica(id).freshView(), CompletableFuture.supplyAsync(fabric.fabric()::confirmedView))) {
             CompletionException thrown = assertThrows(CompletionException.class, request.toCompletableFuture()::join);
             UnavailableException cause = assertInstanceOf(UnavailableException.class, thrown.getCause());
             assertTrue(String.valueOf(cause.getMessage()).contains("conflicts with"), cause.toString());

@@ -22,8 +22,8 @@ import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.state.AuditLogHashChain;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -38,12 +38,6 @@ import java.util.stream.Stream;
 public final class AuditResource {
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_LIMIT = 1_000;
-
-    private final AsyncRestResponder support;
-
-    public AuditResource(AsyncRestResponder support) {
-        this.support = support;
-    }
 
     public List<ApiRoute> routes() {
         return List.of(
@@ -87,26 +81,24 @@ public final class AuditResource {
                         .returns(EventBatch.class));
     }
 
-    private void listEvents(RestExchange exchange) {
+    private EventBatch listEvents(RestExchange exchange) {
         Optional<AuditLogCursor> after = Optional.ofNullable(exchange.queryParam("after"))
                 .map(text -> ProblemDetailsException.validated(() -> AuditLogCursor.parse(text)));
-        support.respondToRead(exchange, read -> {
-            AuditLogCursor cursor = after.orElseGet(() -> ChangeFeed.end(read.view()));
-            // A cursor beyond the end of a confirmed log is from another cluster. A stale log may only be behind.
-            AuditLogCursor next = read.stale() ? cursor : ChangeFeed.end(read.view());
-            return ChangeFeed.after(read.view(), cursor)
-                    .orElseGet(() -> new EventBatch(List.of(), next.toString(), !next.equals(cursor)));
-        });
+        ReadResult read = exchange.read();
+        AuditLogCursor cursor = after.orElseGet(() -> ChangeFeed.end(read.view()));
+        // A cursor beyond the end of a confirmed log is from another cluster. A stale log may only be behind.
+        AuditLogCursor next = read.stale() ? cursor : ChangeFeed.end(read.view());
+        return ChangeFeed.after(read.view(), cursor)
+                .orElseGet(() -> new EventBatch(List.of(), next.toString(), !next.equals(cursor)));
     }
 
-    private void list(RestExchange exchange) {
+    private AuditPage list(RestExchange exchange) {
         int limit = exchange.numberParam("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
         long after = exchange.numberParam("after", -1L, 0, Long.MAX_VALUE);
         boolean nodes = exchange.booleanParam("nodes");
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.view();
-            return page(read, nodes ? view.nodeAudit() : view.audit(), after, limit);
-        });
+        ReadResult read = exchange.read();
+        FabricStateView view = read.view();
+        return page(read, nodes ? view.nodeAudit() : view.audit(), after, limit);
     }
 
     /**
@@ -114,7 +106,7 @@ public final class AuditResource {
      * has been truncated, the oldest retained entry supplies only its hash, so that every returned entry can be
      * verified.
      */
-    private static AuditPage page(AsyncRestResponder.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+    private static AuditPage page(ReadResult read, List<AuditEntry> entries, long after, int limit) {
         boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
         List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
         long first = visible.isEmpty() ? 1 : visible.get(0).number();
@@ -138,11 +130,12 @@ public final class AuditResource {
     }
 
     /** Revisions serve as cursors, because they order the entries of both logs. */
-    private void search(RestExchange exchange) {
+    private AuditSearch search(RestExchange exchange) {
         int limit = exchange.numberParam("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
         long before = exchange.numberParam("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
         AuditQuery query = parseQuery(exchange);
-        support.respondToRead(exchange, read -> {
+        ReadResult read = exchange.read();
+        return exchange.expensive(() -> {
             List<AuditEntry> all = read.view().mergedAudit().toList();
             Set<String> subjects = query.subject() == null ? Set.of() : subjectsOf(query.subject(), read.view());
             List<AuditEntry> matches =

@@ -10,17 +10,15 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.core.internal.cluster.Backup;
 import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.FabricState;
-import io.wgfabric.manager.internal.rest.AuthFilter;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
+import io.wgfabric.manager.internal.identity.AuthFilter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 
 /** Handles {@code GET /v1/backup}. The response is an encrypted copy of the latest quorum-confirmed state. */
@@ -29,13 +27,11 @@ public final class BackupResource {
     private final Semaphore permit = new Semaphore(1);
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
     private final AuthFilter auth;
 
-    public BackupResource(RestApiDependencies context, AsyncRestResponder support, AuthFilter auth) {
+    public BackupResource(RestApiDependencies context, AuthFilter auth) {
         this.auth = auth;
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -47,17 +43,22 @@ public final class BackupResource {
                         .produces("application/octet-stream"));
     }
 
-    private void backup(RestExchange exchange) {
+    private RestBody backup(RestExchange exchange) {
         auth.rateLimitAudited(exchange.caller());
         if (!permit.tryAcquire()) {
             throw overloaded("another backup is in progress; retry later");
         }
-        // The audit entry comes first, so that there is no download without one.
-        CompletionStage<FabricState> state = context.fabric()
-                .submit(exchange.actor(), new RequestId("backup:" + UUID.randomUUID()), new DownloadBackup())
-                .thenApply(CommandOutcome::orThrow)
-                .thenCompose(audited -> context.fabric().freshState());
-        support.respondWithBytes(exchange, state, this::seal, permit::release);
+        try {
+            exchange.request().connection().disableTimeout();
+            // The audit entry comes first, so that there is no download without one.
+            context.fabric()
+                    .call(exchange.actor(), new RequestId("backup:" + UUID.randomUUID()))
+                    .submit(new DownloadBackup());
+            FabricState state = context.fabric().confirmedState();
+            return new RestBody.Download(context.fabric().compute(() -> seal(state)));
+        } finally {
+            permit.release();
+        }
     }
 
     private byte[] seal(FabricState state) {

@@ -20,11 +20,11 @@ import io.wgfabric.api.cluster.ClusterStatus.RaftInfo;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RaftRole;
+import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.keys.KeyApi.SealingKeyRotationInfo;
 import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.api.nodes.NodeInfo;
@@ -32,13 +32,14 @@ import io.wgfabric.core.internal.cluster.ClusterCommands.SetTime;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.replica.Call;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
 import io.wgfabric.manager.internal.policy.PolicyProblemDetector;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.FeatureLevels;
@@ -64,14 +65,12 @@ public final class StatusResource {
     }
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
     private final PolicyProblemDetector policyProblems = new PolicyProblemDetector();
     private final AtomicBoolean digesting = new AtomicBoolean();
     private volatile @Nullable StateDigest latestDigest;
 
-    public StatusResource(RestApiDependencies context, AsyncRestResponder support) {
+    public StatusResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -109,18 +108,18 @@ public final class StatusResource {
                         .returns(HealthResponse.class));
     }
 
-    private void status(RestExchange exchange) {
+    private ClusterStatus status(RestExchange exchange) {
         boolean exact = exchange.booleanParam("digest")
                 && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
                 && user.role() == OperatorRole.ADMIN;
-        support.respondToRead(
-                exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
+        ReadResult read = exchange.readForCaller();
+        return context.fabric().compute(() -> toResponse(read, exact, exchange.caller()));
     }
 
-    private void listIssues(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> new ClusterIssueList(new ClusterIssueDetector(context)
+    private ClusterIssueList listIssues(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        return context.fabric()
+                .compute(() -> new ClusterIssueList(new ClusterIssueDetector(context)
                         .detect(toResponse(read, false, exchange.caller()), read.view())));
     }
 
@@ -128,7 +127,7 @@ public final class StatusResource {
         return context.fabric().log().status();
     }
 
-    private ClusterStatus toResponse(AsyncRestResponder.ReadResult read, boolean exact, ApiCallerIdentity caller) {
+    private ClusterStatus toResponse(ReadResult read, boolean exact, ApiCallerIdentity caller) {
         FabricStateView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
@@ -251,32 +250,25 @@ public final class StatusResource {
         return cached;
     }
 
-    private void rotateSealingKey(RestExchange exchange) {
-        support.respondAsync(
-                exchange,
-                context.sealing().rotate(exchange.actor(), exchange.requestId()),
-                200,
-                sealing -> new SealingKeyRotationInfo(
-                        sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
+    private SealingKeyRotationInfo rotateSealingKey(RestExchange exchange) {
+        SealingKeyState sealing = context.sealing().rotate(exchange.call());
+        return new SealingKeyRotationInfo(
+                sealing.generation(), List.copyOf(sealing.wrapped().keySet()));
     }
 
     /** Resets the clock of the Raft state machine to the managers' current time. Handles {@code POST /v1/time}. */
-    private void setTime(RestExchange exchange) {
-        RequestId request = exchange.requestId();
+    private TimeCorrection setTime(RestExchange exchange) {
+        Call call = exchange.call();
         if (context.fabric().clock().clusterTime().isEmpty()) {
             throw unavailable("this manager has not yet received the current time"
                     + " from a majority of the managers; retry shortly");
         }
-        support.respondAsync(
-                exchange,
-                context.fabric().submit(exchange.actor(), request, new SetTime()),
-                200,
-                outcome -> outcome.orThrow().events().stream()
-                        .filter(Event.TimeSet.class::isInstance)
-                        .map(Event.TimeSet.class::cast)
-                        .findFirst()
-                        .map(this::toTimeResponse)
-                        .orElseThrow());
+        return call.submit(new SetTime()).events().stream()
+                .filter(Event.TimeSet.class::isInstance)
+                .map(Event.TimeSet.class::cast)
+                .findFirst()
+                .map(this::toTimeResponse)
+                .orElseThrow();
     }
 
     private TimeCorrection toTimeResponse(Event.TimeSet event) {
@@ -289,13 +281,13 @@ public final class StatusResource {
                         .toList());
     }
 
-    private void liveness(RestExchange exchange) {
+    private HealthResponse liveness(RestExchange exchange) {
         requireProgress();
         boolean ok = context.fabric().haltCause() == null && logStatus().role() != RaftRole.HALTED;
-        respondToProbe(exchange, ok, "replica has halted; see the manager's log for details");
+        return health(ok, "replica has halted; see the manager's log for details");
     }
 
-    private void readiness(RestExchange exchange) {
+    private HealthResponse readiness(RestExchange exchange) {
         requireProgress();
         if (!context.fabric().isConsistent()) {
             throw unavailable("state conflicts with another manager's; see the manager's log for details");
@@ -303,7 +295,7 @@ public final class StatusResource {
         boolean ok = context.fabric().haltCause() == null
                 && logStatus().leader() != null
                 && context.fabric().view().node(context.self()).isPresent();
-        respondToProbe(exchange, ok, "no leader is known, or the state has not been restored yet");
+        return health(ok, "no leader is known, or the state has not been restored yet");
     }
 
     private void requireProgress() {
@@ -312,11 +304,11 @@ public final class StatusResource {
         }
     }
 
-    private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {
+    private static HealthResponse health(boolean ok, String errorMessage) {
         if (!ok) {
             throw unavailable(errorMessage);
         }
-        exchange.sendJson(200, new HealthResponse("ok"));
+        return new HealthResponse("ok");
     }
 
     private static ClusterTimeInfo time(FabricStateView view, ClusterClock clock) {

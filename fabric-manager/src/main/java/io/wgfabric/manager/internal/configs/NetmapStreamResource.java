@@ -12,16 +12,17 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.manager.internal.metrics.ManagerMetrics;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
@@ -30,11 +31,12 @@ public final class NetmapStreamResource {
     private static final int MAX_SIGNER_LENGTH = 43;
 
     private final NetmapUpdateSender broadcaster;
-    private final ManagerMetrics metrics;
+    private final LongConsumer deliveryTimer;
 
-    public NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
+    /** @param deliveryTimer records the nanoseconds from publishing an update until it is sent to a node */
+    public NetmapStreamResource(NetmapUpdateSender broadcaster, LongConsumer deliveryTimer) {
         this.broadcaster = broadcaster;
-        this.metrics = metrics;
+        this.deliveryTimer = deliveryTimer;
     }
 
     public List<ApiRoute> routes() {
@@ -63,7 +65,7 @@ public final class NetmapStreamResource {
                 .produces("application/x-ndjson"));
     }
 
-    private void watch(RestExchange exchange) {
+    private RestBody watch(RestExchange exchange) {
         NetmapUpdate.WatchPosition position = parsePosition(exchange);
         String unavailableReason = broadcaster.unavailableReason();
         if (unavailableReason != null) {
@@ -73,28 +75,25 @@ public final class NetmapStreamResource {
                 || !broadcaster.hasRoom(member.node().id())) {
             throw overloaded("this manager has reached its watch stream limit; try another manager");
         }
-        exchange.header("Content-Type", "application/x-ndjson").noStore();
-        if (exchange.request().method().equals(ApiRoute.GET)) {
-            X509Certificate certificate =
-                    Objects.requireNonNull(exchange.request().certificates())[0];
-            int caGeneration = broadcaster.caGenerationOf(certificate);
-            exchange.request().connection().disableTimeout();
-            NodeId node = member.node().id();
-            Instant expires = certificate.getNotAfter().toInstant();
-            exchange.stream(output -> {
-                NetmapStream stream = new NetmapStream(
-                        node,
-                        position,
-                        expires,
-                        caGeneration,
-                        output,
-                        broadcaster.writers(),
-                        metrics::recordFanOut,
-                        broadcaster::remove);
-                output.onDisconnect(stream::end);
-                broadcaster.add(stream);
-            });
-        }
+
+        X509Certificate certificate = Objects.requireNonNull(exchange.request().certificates())[0];
+        int caGeneration = broadcaster.caGenerationOf(certificate);
+
+        NodeId node = member.node().id();
+        Instant expires = certificate.getNotAfter().toInstant();
+        return new RestBody.Streaming("application/x-ndjson", output -> {
+            NetmapStream stream = new NetmapStream(
+                    node,
+                    position,
+                    expires,
+                    caGeneration,
+                    output,
+                    broadcaster.writers(),
+                    deliveryTimer,
+                    broadcaster::remove);
+            output.onDisconnect(stream::end);
+            broadcaster.add(stream);
+        });
     }
 
     /** Parses the node's current netmap version from the request. Returns {@code NONE} if the request has none. */

@@ -13,10 +13,9 @@ import io.wgfabric.api.configs.ConfigApi.Rollout;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
@@ -29,11 +28,9 @@ public final class RolloutResource {
     private static final Duration AGENT_START_TIME = Duration.ofMinutes(1);
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public RolloutResource(RestApiDependencies context, AsyncRestResponder support) {
+    public RolloutResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -44,22 +41,21 @@ public final class RolloutResource {
                 .returns(Rollout.class));
     }
 
-    private void show(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.confirmedView();
-            long latest = view.revision().number();
-            var target = new StateVersion(
-                    view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
-            List<PendingNode> pending = view.nodes().stream()
-                    .filter(this::hasRunningTunnel)
-                    .flatMap(node -> asPending(view, node, target).stream())
-                    .toList();
-            return new Rollout(
-                    target.revision(),
-                    view.nodes().size(),
-                    pending.size(),
-                    pending.stream().limit(Rollout.MAX_NODES).toList());
-        });
+    private Rollout show(RestExchange exchange) {
+        FabricStateView view = exchange.read().confirmedView();
+        long latest = view.revision().number();
+        var target = new StateVersion(
+                view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
+        List<PendingNode> pending = context.fabric()
+                .compute(() -> view.nodes().stream()
+                        .filter(this::hasRunningTunnel)
+                        .flatMap(node -> asPending(view, node, target).stream())
+                        .toList());
+        return new Rollout(
+                target.revision(),
+                view.nodes().size(),
+                pending.size(),
+                pending.stream().limit(Rollout.MAX_NODES).toList());
     }
 
     /** Returns whether a node, and the online nodes that may know of it, have applied a state. */

@@ -25,12 +25,12 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.internal.devices.DeviceJoinRequest;
 import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
+import io.wgfabric.manager.internal.nodes.NodeAgentResource;
 import io.wgfabric.manager.internal.nodes.NodeResource;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
@@ -38,7 +38,6 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import java.security.SecureRandom;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** REST endpoints for agentless WireGuard clients (devices). They add devices and configure their gateways. */
@@ -46,11 +45,9 @@ public final class DeviceResource {
     private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public DeviceResource(RestApiDependencies context, AsyncRestResponder support) {
+    public DeviceResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -107,76 +104,71 @@ public final class DeviceResource {
                         .returns(GatewayList.class));
     }
 
-    private void add(RestExchange exchange) {
+    private AddedDevice add(RestExchange exchange) {
         AddDeviceRequest body = exchange.parseBody(AddDeviceRequest.class);
-        respond(exchange, body, key -> context.devices().add(exchange.actor(), exchange.requestId(), body, key));
+        return admit(exchange, body, key -> context.devices().add(exchange.call(), body, key));
     }
 
-    private void join(RestExchange exchange) {
+    private AddedDevice join(RestExchange exchange) {
         DeviceJoinRequest join = exchange.parseBody(DeviceJoinRequest.class);
         String source = exchange.caller().remoteAddress();
-        respond(exchange, join.device(), key -> context.devices().join(join, exchange.requestId(), key, source));
+        return admit(exchange, join.device(), key -> context.devices().join(join, exchange.requestId(), key, source));
     }
 
-    private void previewJoin(RestExchange exchange) {
+    private DeviceJoinPreview previewJoin(RestExchange exchange) {
         String token = exchange.parseBody(DeviceJoinPreviewRequest.class).token();
-        support.respondInline(
-                exchange,
-                context.devices().previewJoin(token, exchange.caller().remoteAddress()),
-                200,
-                DeviceJoinPreview::new);
+        return new DeviceJoinPreview(
+                context.devices().previewJoin(token, exchange.caller().remoteAddress()));
     }
 
-    private void respond(
-            RestExchange exchange, AddDeviceRequest body, Function<PublicKey, CompletionStage<DeviceConfig>> admit) {
+    private AddedDevice admit(
+            RestExchange exchange, AddDeviceRequest body, Function<PublicKey, DeviceConfig> admission) {
         PublicKey providedKey = body.publicKey();
         PrivateKey generatedKey = PrivateKey.generate(new SecureRandom());
         exchange.noStore();
         PublicKey publicKey = providedKey == null ? generatedKey.publicKey() : providedKey;
-        support.respondAsync(exchange, admit.apply(publicKey), 201, config -> {
-            String file = new WireGuardClientConfigWriter(config, providedKey == null ? generatedKey : null).conf();
-            generatedKey.wipe();
-            String fileName = WireGuardClientConfigWriter.tunnelName(config.name()) + ".conf";
-            String qrCode =
-                    providedKey == null ? QrImage.of(file).map(QrImage::svg).orElse(null) : null;
-            FabricStateView view = context.fabric().view();
-            boolean pending = view.node(config.id()).filter(Node::isPending).isPresent();
-            return new AddedDevice(config, fileName, file, qrCode, pending);
-        });
+        DeviceConfig config = admission.apply(publicKey);
+        String file = new WireGuardClientConfigWriter(config, providedKey == null ? generatedKey : null).conf();
+        generatedKey.wipe();
+        String fileName = WireGuardClientConfigWriter.tunnelName(config.name()) + ".conf";
+        String qrCode = providedKey == null ? QrImage.of(file).map(QrImage::svg).orElse(null) : null;
+        FabricStateView view = context.fabric().view();
+        boolean pending = view.node(config.id()).filter(Node::isPending).isPresent();
+        return new AddedDevice(config, fileName, file, qrCode, pending);
     }
 
-    private void importServer(RestExchange exchange) {
+    private GatewayList importServer(RestExchange exchange) {
         ServerImport server = exchange.parseBody(ServerImport.class);
-        support.respondAsync(exchange, context.devices().importServer(exchange.actor(), exchange.requestId(), server));
+        return context.devices().importServer(exchange.call(), server);
     }
 
-    private void previewImport(RestExchange exchange) {
+    private DeviceImportPreview previewImport(RestExchange exchange) {
         ServerImport server = exchange.parseBody(ServerImport.class);
-        support.respondAsync(exchange, context.devices().previewImport(exchange.actor(), exchange.requestId(), server));
+        return context.devices().previewImport(exchange.call(), server);
     }
 
-    private void listGateways(RestExchange exchange) {
-        support.respondToRead(exchange, read -> DeviceService.list(read.view()));
+    private GatewayList listGateways(RestExchange exchange) {
+        return DeviceService.list(exchange.read().view());
     }
 
-    private void setGateways(RestExchange exchange) {
+    private GatewayList setGateways(RestExchange exchange) {
         GatewayChange body = exchange.parseBody(GatewayChange.class);
-        support.respondAsync(exchange, context.devices().setGateways(exchange.actor(), exchange.requestId(), body));
+        return context.devices().setGateways(exchange.call(), body);
     }
 
-    private void gatewayKeys(RestExchange exchange) {
+    private GatewayKeys gatewayKeys(RestExchange exchange) {
         Node node = NodeResource.find(context.fabric().view(), exchange.pathParam("id"));
         exchange.noStore();
         try {
-            GatewayKeys keys = context.devices()
+            return context.devices()
                     .keysFor(node.id())
                     .orElseThrow(() -> new ProblemDetailsException(
                             403,
                             ProblemType.NOT_ALLOWED,
                             "only a gateway node may fetch the WireGuard keys for agentless devices"));
-            exchange.sendJson(200, keys);
+
         } catch (CryptoException e) {
-            throw NodeResource.secretsUnavailable();
+            throw NodeAgentResource.secretsUnavailable();
         }
     }
 

@@ -26,10 +26,11 @@ import io.wgfabric.client.internal.dns.DnsMessages.SetDomainRequest;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
 import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.services.ServiceRegistry;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,10 +39,10 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for DNS records, the cluster domain and upstream servers. */
 public final class DnsResource {
 
-    private final AsyncRestResponder support;
+    private final FabricStateReplica fabric;
 
-    public DnsResource(AsyncRestResponder support) {
-        this.support = support;
+    public DnsResource(FabricStateReplica fabric) {
+        this.fabric = fabric;
     }
 
     public List<ApiRoute> routes() {
@@ -74,9 +75,10 @@ public final class DnsResource {
                         .returns(DnsInfo.class));
     }
 
-    private void list(RestExchange exchange) {
+    private DnsInfo list(RestExchange exchange) {
         boolean customOnly = exchange.booleanParam("custom-only");
-        support.respondToRead(exchange, read -> toResponse(read.view(), customOnly, read.staleFlag()));
+        ReadResult read = exchange.read();
+        return toResponse(read.view(), customOnly, read.staleFlag());
     }
 
     private static DnsInfo toResponse(FabricStateView view, boolean customOnly, @Nullable Boolean stale) {
@@ -95,30 +97,31 @@ public final class DnsResource {
         return new DnsNameInfo(record.name(), record.type().text(), record.target(), node);
     }
 
-    private void add(RestExchange exchange) {
+    private DnsInfo add(RestExchange exchange) {
         AddDnsRecordRequest body = exchange.parseBody(AddDnsRecordRequest.class);
         String type = body.type();
         DnsRecord record = validated(() -> type == null
                 ? new DnsRecord(body.name(), body.target())
                 : DnsRecord.of(body.name(), DnsRecordType.parse(type), body.target()));
-        submit(exchange, new ChangeDns(null, List.of(record), List.of()));
+        return change(exchange, new ChangeDns(null, List.of(record), List.of()));
     }
 
-    private void remove(RestExchange exchange) {
+    private DnsInfo remove(RestExchange exchange) {
         DnsName name = validated(() -> new DnsName(exchange.pathParam("name")));
-        submit(exchange, new ChangeDns(null, List.of(), List.of(name)));
+        return change(exchange, new ChangeDns(null, List.of(), List.of(name)));
     }
 
-    private void setDomain(RestExchange exchange) {
+    private DnsInfo setDomain(RestExchange exchange) {
         String domain = exchange.parseBody(SetDomainRequest.class).domain();
-        submit(exchange, new ChangeDns(domain, List.of(), List.of()));
+        return change(exchange, new ChangeDns(domain, List.of(), List.of()));
     }
 
-    private void setUpstream(RestExchange exchange) {
-        submit(exchange, new SetDnsUpstream(exchange.parseBody(DnsUpstream.class)));
+    private DnsInfo setUpstream(RestExchange exchange) {
+        return change(exchange, new SetDnsUpstream(exchange.parseBody(DnsUpstream.class)));
     }
 
-    private void submit(RestExchange exchange, Command command) {
-        support.respondToCommand(exchange, command, 200, view -> toResponse(view, false, null));
+    private DnsInfo change(RestExchange exchange, Command command) {
+        exchange.call().submit(command);
+        return toResponse(fabric.view(), false, null);
     }
 }

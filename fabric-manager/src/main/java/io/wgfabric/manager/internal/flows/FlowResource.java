@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.flows;
 
+import static io.wgfabric.core.internal.replica.Futures.await;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
@@ -16,7 +17,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.FlowReport;
@@ -37,11 +38,9 @@ public final class FlowResource {
 
     private final RateLimiter entryLimiter = new RateLimiter(System::nanoTime, ENTRY_BURST, ENTRIES_PER_SECOND);
     private final FlowStore flows;
-    private final AsyncRestResponder support;
 
-    public FlowResource(FlowStore flows, AsyncRestResponder support) {
+    public FlowResource(FlowStore flows) {
         this.flows = flows;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -67,7 +66,7 @@ public final class FlowResource {
                                 "Use only the reports of the node with this name or ID. Default: all nodes.")
                         .query("limit", int.class, "Maximum number of records to return, from 1 to 1000. Default: 100.")
                         .returns(FlowResult.class),
-                route(GET, "/v1/flows/history", exchange -> exchange.sendJson(200, flows.history()), VIEWER, MANAGER)
+                route(GET, "/v1/flows/history", _ -> flows.history(), VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "getFlowHistory")
                         .describedAs("Returns the size, age and health of this manager's flow history.")
                         .returns(FlowResult.History.class),
@@ -79,7 +78,7 @@ public final class FlowResource {
                         .withoutIdempotencyKey());
     }
 
-    private void query(RestExchange exchange) {
+    private FlowResult query(RestExchange exchange) {
         FlowQuery query = validated(() -> new FlowQuery(
                 exchange.queryParam("from"),
                 exchange.queryParam("to"),
@@ -89,7 +88,7 @@ public final class FlowResource {
                 parameter(exchange, "allowed", text -> exchange.booleanParam("allowed")),
                 exchange.queryParam("reporter"),
                 exchange.numberParam("limit", FlowQuery.ALL.limit(), 1, FlowQuery.MAX_LIMIT)));
-        support.respondAsync(exchange, validated(() -> flows.query(query)));
+        return validated(() -> flows.query(query));
     }
 
     private static <T> @Nullable T parameter(RestExchange exchange, String name, Function<String, T> parser) {
@@ -101,7 +100,7 @@ public final class FlowResource {
         }
     }
 
-    private void report(RestExchange exchange) {
+    private RestBody report(RestExchange exchange) {
         Node reporter = ((ApiCallerIdentity.Member) exchange.caller()).node();
         FlowReport report = exchange.parseBody(FlowReport.class);
         if (!reporter.isRouter()
@@ -110,6 +109,7 @@ public final class FlowResource {
                         report.entries().size() + report.overflows().size())) {
             throw rateLimited("too many flows from this node; retry later");
         }
-        support.respondNoContent(exchange, flows.submit(reporter, report));
+        await(flows.submit(reporter, report));
+        return RestBody.NO_CONTENT;
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.internal.flows;
 
+import static io.wgfabric.core.internal.replica.Futures.await;
+
 import io.wgfabric.api.flows.FlowQuery;
 import io.wgfabric.api.flows.FlowRecord;
 import io.wgfabric.api.flows.FlowResult;
@@ -95,21 +97,21 @@ public final class FlowStore implements AutoCloseable {
                         new UnavailableException("this manager is stopping", false, null)));
     }
 
-    public CompletionStage<FlowResult> query(FlowQuery query) {
+    public FlowResult query(FlowQuery query) {
         return query(query, null);
     }
 
     /**
      * Returns the records that match both a query and a filter, such as the flows that a new policy would deny.
+     * Blocks until the search has run.
      *
      * @throws IllegalArgumentException if the query has an invalid name or selector
      */
-    public CompletionStage<FlowResult> query(FlowQuery query, @Nullable Filter filter) {
+    public FlowResult query(FlowQuery query, @Nullable Filter filter) {
         var resolved = FlowSearch.Resolved.of(query, new NodeResolver(fabric.view()));
         return worker(isEnabled() || Files.exists(directory))
-                .map(open -> open.query(resolved, filter, isEnabled()))
-                .orElseGet(() ->
-                        CompletableFuture.completedFuture(new FlowResult(List.of(), false, 0, List.of(), history())));
+                .map(open -> await(open.query(resolved, filter, isEnabled())))
+                .orElseGet(() -> new FlowResult(List.of(), false, 0, List.of(), history()));
     }
 
     /**

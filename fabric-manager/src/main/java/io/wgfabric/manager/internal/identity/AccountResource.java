@@ -15,7 +15,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -28,19 +27,21 @@ import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.replica.Call;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.identity.AccountMessages.AccountCredential;
 import io.wgfabric.manager.internal.identity.AccountMessages.NodeApproval;
 import io.wgfabric.manager.internal.identity.AccountMessages.OwnedNodeStatus;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
-import io.wgfabric.manager.internal.rest.CsrfGuard;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.WebUiAssets;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInRequest;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.CsrfGuard;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.manager.internal.rest.routing.UserMessages;
+import io.wgfabric.manager.internal.ui.WebUiAssets;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInRequest;
@@ -52,7 +53,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,13 +63,11 @@ public final class AccountResource {
             ApiParameter.path("id", String.class, "ID or name of one of the user's nodes.");
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
     private final EnrollmentService enrollment;
     private final NodeSignInBroker broker;
 
-    public AccountResource(RestApiDependencies context, AsyncRestResponder support, OidcAuthenticator oidc) {
+    public AccountResource(RestApiDependencies context, OidcAuthenticator oidc) {
         this.context = context;
-        this.support = support;
         enrollment = new EnrollmentService(context.fabric(), context.keyring());
         broker = new NodeSignInBroker(context.fabric(), oidc, enrollment);
     }
@@ -129,38 +127,29 @@ public final class AccountResource {
                         .returns(AccountMessages.Account.class));
     }
 
-    private void startSignIn(RestExchange exchange) {
+    private NodeSignIn startSignIn(RestExchange exchange) {
         String page = CsrfGuard.origin(exchange) + WebUiAssets.PATH;
-        respondWithSecret(
-                exchange,
-                broker.start(
-                        exchange.parseBody(NodeSignInRequest.class),
-                        page,
-                        exchange.caller().remoteAddress()));
+        NodeSignInRequest body = exchange.noStore().parseBody(NodeSignInRequest.class);
+        return broker.start(body, page, exchange.caller().remoteAddress());
     }
 
-    private void pollSignIn(RestExchange exchange) {
-        String secret =
-                exchange.parseBody(EnrollmentMessages.NodeSignInPoll.class).secret();
-        respondWithSecret(exchange, broker.poll(secret, exchange.caller().remoteAddress()));
+    private NodeSignInResult pollSignIn(RestExchange exchange) {
+        String secret = exchange.noStore()
+                .parseBody(EnrollmentMessages.NodeSignInPoll.class)
+                .secret();
+        return broker.poll(secret, exchange.caller().remoteAddress());
     }
 
-    private void signIn(RestExchange exchange) {
-        SignInRequest body = exchange.parseBody(SignInRequest.class);
-        respondWithSecret(
-                exchange,
-                broker.redeem(
-                        WebUiSessionResource.requireAttempt(exchange, body),
-                        body,
-                        exchange.caller().remoteAddress()));
+    private AccountCredential signIn(RestExchange exchange) {
+        SignInRequest body = exchange.noStore().parseBody(SignInRequest.class);
+        return broker.redeem(
+                WebUiSessionResource.requireAttempt(exchange, body),
+                body,
+                exchange.caller().remoteAddress());
     }
 
-    private void respondWithSecret(RestExchange exchange, CompletionStage<?> response) {
-        support.respondInline(exchange.noStore(), response, 200, body -> body);
-    }
-
-    private void show(RestExchange exchange) {
-        support.respondToRead(exchange.noStore(), read -> account(exchange, read.view()));
+    private AccountMessages.Account show(RestExchange exchange) {
+        return account(exchange, exchange.noStore().read().view());
     }
 
     private AccountMessages.Account account(RestExchange exchange, FabricStateView view) {
@@ -242,36 +231,35 @@ public final class AccountResource {
                 hasAccess && (node.isActive() || node.isExpired()));
     }
 
-    private void previewApproval(RestExchange exchange) {
-        exchange.sendJson(200, broker.describe(exchange.actor(), approvalRequest(exchange)));
+    private NodeApproval previewApproval(RestExchange exchange) {
+        return broker.describe(exchange.actor(), approvalRequest(exchange));
     }
 
-    private void approve(RestExchange exchange) {
-        support.respondNoContent(exchange, broker.approve(exchange.actor(), approvalRequest(exchange)));
+    private RestBody approve(RestExchange exchange) {
+        broker.approve(exchange.actor(), approvalRequest(exchange));
+        return RestBody.NO_CONTENT;
     }
 
     private static String approvalRequest(RestExchange exchange) {
         return exchange.parseBody(AccountMessages.NodeApprovalRequest.class).request();
     }
 
-    private void enrollDevice(RestExchange exchange) {
-        RequestId request = exchange.requestId();
-        CompletionStage<String> token = context.devices()
-                .ensureGateways(false)
-                .thenCompose(view -> enrollment.enrollDevice(exchange.actor(), request));
-        support.respondAsync(exchange.noStore(), token, 201, EnrollmentMessages.EnrollmentToken::new);
+    private EnrollmentMessages.EnrollmentToken enrollDevice(RestExchange exchange) {
+        Call call = exchange.noStore().call();
+        context.devices().ensureGateways(false);
+        return new EnrollmentMessages.EnrollmentToken(enrollment.enrollDevice(call));
     }
 
-    private void renew(RestExchange exchange) {
-        change(exchange, RenewSignIn::new);
+    private AccountMessages.Account renew(RestExchange exchange) {
+        return change(exchange, RenewSignIn::new);
     }
 
-    private void remove(RestExchange exchange) {
-        change(exchange, node -> new RemoveNode(node, MessageCode.REMOVED_BY_OWNER.with()));
+    private AccountMessages.Account remove(RestExchange exchange) {
+        return change(exchange, node -> new RemoveNode(node, MessageCode.REMOVED_BY_OWNER.with()));
     }
 
     /** Another user's node is not found, so that its name is not revealed. */
-    private void change(RestExchange exchange, Function<NodeId, Command> command) {
+    private AccountMessages.Account change(RestExchange exchange, Function<NodeId, Command> command) {
         String idOrName = exchange.pathParam("id");
         FabricStateView current = context.fabric().view();
         Node node = ownNodes(exchange, current)
@@ -287,6 +275,7 @@ public final class AccountResource {
                         .filter(removed -> removed.isOwnedBy(exchange.actor().id())))
                 .orElseThrow(() -> new ProblemDetailsException(
                         404, ProblemType.NODE_UNKNOWN, "you have no such device; reload the page"));
-        support.respondToCommand(exchange, command.apply(node.id()), 200, view -> account(exchange, view));
+        exchange.call().submit(command.apply(node.id()));
+        return account(exchange, context.fabric().view());
     }
 }

@@ -17,32 +17,25 @@ import io.wgfabric.api.identity.SignInApi.IdentityProviderStatus;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
-import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenRequest;
-import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
-import io.wgfabric.manager.internal.rest.AuthFilter;
-import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.oidc.SignInMessages;
+import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenRequest;
+import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.net.URI;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for the identity provider's settings, and for signing in through it from the CLI. */
 public final class IdentityProviderResource {
-    private final AsyncRestResponder support;
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
     private final Supplier<URI> webUi;
 
-    public IdentityProviderResource(
-            AsyncRestResponder support, AuthFilter auth, OidcAuthenticator oidc, Supplier<URI> webUi) {
-        this.support = support;
+    public IdentityProviderResource(AuthFilter auth, OidcAuthenticator oidc, Supplier<URI> webUi) {
         this.auth = auth;
         this.oidc = oidc;
         this.webUi = webUi;
@@ -84,13 +77,12 @@ public final class IdentityProviderResource {
                         .failsWith(401, 403, 424));
     }
 
-    private void show(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> toResponse(read.view().cluster().map(Cluster::provider).orElse(null), null));
+    private IdentityProviderStatus show(RestExchange exchange) {
+        return toResponse(
+                exchange.read().view().cluster().map(Cluster::provider).orElse(null), null);
     }
 
-    private void set(RestExchange exchange) {
+    private IdentityProviderStatus set(RestExchange exchange) {
         IdentityProviderSettings settings = exchange.parseBody(IdentityProviderSettings.class);
         IdentityProvider provider = validated(() -> ProviderSettingsMapper.toProvider(settings));
         if (provider.ca() != null) {
@@ -98,16 +90,17 @@ public final class IdentityProviderResource {
         }
         String secret = settings.clientSecret();
         if (exchange.booleanParam("dry-run")) {
-            support.respondToRead(
-                    exchange, read -> toResponse(provider, !oidc.store().matches(provider, secret)));
-        } else {
-            CompletionStage<Void> stored = oidc.store().set(exchange.actor(), exchange.requestId(), provider, secret);
-            support.respondAsync(exchange, stored, 200, done -> toResponse(provider, null));
+            // The store follows the state, which this brings up to date.
+            exchange.read();
+            return toResponse(provider, !oidc.store().matches(provider, secret));
         }
+        oidc.store().set(exchange.call(), provider, secret);
+        return toResponse(provider, null);
     }
 
-    private void remove(RestExchange exchange) {
-        support.respondToCommand(exchange, new SetIdentityProvider(null), 200, view -> toResponse(null, null));
+    private IdentityProviderStatus remove(RestExchange exchange) {
+        exchange.call().submit(new SetIdentityProvider(null));
+        return toResponse(null, null);
     }
 
     private static IdentityProviderStatus toResponse(@Nullable IdentityProvider provider, @Nullable Boolean changed) {
@@ -115,26 +108,24 @@ public final class IdentityProviderResource {
                 provider == null ? null : ProviderSettingsMapper.toSettings(provider), changed);
     }
 
-    private void check(RestExchange exchange) {
-        String caller = exchange.actor().id();
-        support.respondAsync(exchange, support.readLatest().thenCompose(read -> oidc.check(webUi.get(), caller)));
+    private IdentityProviderHealth check(RestExchange exchange) {
+        // The check follows the state, which this brings up to date.
+        exchange.read();
+        return oidc.check(webUi.get(), exchange.actor().id());
     }
 
-    private void startDeviceSignIn(RestExchange exchange) {
-        support.respondInline(
-                exchange.noStore(), oidc.startDeviceSignIn(exchange.caller().remoteAddress()), 200, body -> body);
+    private SignInMessages.DeviceSignIn startDeviceSignIn(RestExchange exchange) {
+        exchange.noStore();
+        return oidc.startDeviceSignIn(exchange.caller().remoteAddress());
     }
 
-    private void issueToken(RestExchange exchange) {
-        ApiCallerIdentity caller = exchange.caller();
-        CompletableFuture<UserTokenResponse> response = CompletableFuture.completedFuture(
-                        exchange.parseBody(UserTokenRequest.class))
-                .thenCompose(request -> oidc.pollDeviceSignIn(request.grant(), caller.remoteAddress()))
-                .whenComplete((issued, failure) -> {
-                    if (failure != null) {
-                        auth.recordRejection(caller, "POST /v1/sign-in/token");
-                    }
-                });
-        support.respondInline(exchange.noStore(), response, 200, body -> body);
+    private UserTokenResponse issueToken(RestExchange exchange) {
+        UserTokenRequest request = exchange.noStore().parseBody(UserTokenRequest.class);
+        try {
+            return oidc.pollDeviceSignIn(request.grant(), exchange.caller().remoteAddress());
+        } catch (RuntimeException e) {
+            auth.recordRejection(exchange.caller(), "POST /v1/sign-in/token");
+            throw e;
+        }
     }
 }

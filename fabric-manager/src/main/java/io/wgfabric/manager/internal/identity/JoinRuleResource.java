@@ -25,20 +25,16 @@ import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 
 /** REST endpoints for join rules, and for the workloads that they admit. */
 public final class JoinRuleResource {
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final RejectedRequestAuditor rejections;
-    private final AsyncRestResponder support;
     private final WorkloadAuthenticator authenticator;
     private final EnrollmentService enrollment;
 
@@ -46,7 +42,7 @@ public final class JoinRuleResource {
         this.fabric = fabric;
         this.keyring = keyring;
         this.rejections = rejections;
-        support = new AsyncRestResponder(fabric);
+
         authenticator = new WorkloadAuthenticator(rejections, fabric::time);
         enrollment = new EnrollmentService(fabric, keyring);
     }
@@ -71,46 +67,39 @@ public final class JoinRuleResource {
                         .failsWith(403, 409, 424));
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(exchange, read -> toResponse(read.view()));
+    private JoinRules list(RestExchange exchange) {
+        return toResponse(exchange.read().view());
     }
 
     private JoinRules toResponse(FabricStateView view) {
         return new JoinRules(view.joinRules(), keyring.clusterPin());
     }
 
-    private void set(RestExchange exchange) {
+    private JoinRules set(RestExchange exchange) {
         List<JoinRule> rules = exchange.parseBody(SetJoinRulesRequest.class).rules();
         for (JoinRule rule : rules) {
             Optional.ofNullable(rule.jwks()).ifPresent(keys -> validated(() -> WorkloadJwt.parseKeys(keys)));
             Optional.ofNullable(rule.ca()).ifPresent(ca -> validated(() -> ProviderTrustManager.context(ca)));
         }
-        support.respondToCommand(exchange, new SetJoinRules(rules), 200, this::toResponse);
+        exchange.call().submit(new SetJoinRules(rules));
+        return toResponse(fabric.view());
     }
 
-    private void exchange(RestExchange exchange) {
+    private EnrollmentMessages.EnrollmentToken exchange(RestExchange exchange) {
         String source = exchange.caller().remoteAddress();
         WorkloadJwt jwt = authenticator.parse(
                 exchange.parseBody(EnrollmentMessages.WorkloadTokenRequest.class)
                         .idToken(),
                 source);
-        CompletionStage<String> token = authenticator
-                .authenticate(jwt, fabric.view().joinRules(), source)
-                .thenCompose(rule -> admit(rule, jwt, source));
-        support.respondInline(exchange.noStore(), token, 200, EnrollmentMessages.EnrollmentToken::new);
-    }
-
-    private CompletionStage<String> admit(StoredJoinRule rule, WorkloadJwt jwt, String source) {
-        return enrollment
-                .admitWorkload(rule, jwt.hash(), jwt.describe("sub"), jwt.expires(), source)
-                .whenComplete((token, failure) -> {
-                    if (failure != null
-                            && ProblemDetails.unwrap(failure) instanceof CommandRejectedException rejected) {
-                        rejections.record(
-                                "workload join: rule " + rule.rule().name(),
-                                rejected.rejection().reason(),
-                                source);
-                    }
-                });
+        exchange.noStore();
+        StoredJoinRule rule = authenticator.authenticate(jwt, fabric.view().joinRules(), source);
+        try {
+            return new EnrollmentMessages.EnrollmentToken(
+                    enrollment.admitWorkload(rule, jwt.hash(), jwt.describe("sub"), jwt.expires(), source));
+        } catch (CommandRejectedException e) {
+            rejections.record(
+                    "workload join: rule " + rule.rule().name(), e.rejection().reason(), source);
+            throw e;
+        }
     }
 }

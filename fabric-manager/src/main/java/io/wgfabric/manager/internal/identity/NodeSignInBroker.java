@@ -17,18 +17,17 @@ import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.nodes.NodeOwner;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.EnrollmentService;
 import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
 import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.identity.AccountMessages.AccountCredential;
 import io.wgfabric.manager.internal.identity.AccountMessages.NodeApproval;
-import io.wgfabric.manager.internal.identity.SignInMessages.DeviceSignIn;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
-import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
+import io.wgfabric.manager.internal.oidc.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInRequest;
+import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
@@ -44,15 +43,13 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a user approve a node, on a manager's page or with a device code (RFC 8628). Managers store nothing before the
  * approval: the link and the node's secret contain the encrypted request. The approval creates the join token that the request
- * names, or renews the node, which any manager can then see. No method blocks. Thread-safe.
+ * names, or renews the node, which any manager can then see.  Thread-safe.
  */
 public final class NodeSignInBroker {
 
@@ -90,7 +87,7 @@ public final class NodeSignInBroker {
     }
 
     /** @param page the URL of this manager's web UI */
-    public CompletableFuture<NodeSignIn> start(NodeSignInRequest node, String page, String source) {
+    public NodeSignIn start(NodeSignInRequest node, String page, String source) {
         requireProvider();
         Instant previous = node.node() == null
                 ? null
@@ -114,7 +111,7 @@ public final class NodeSignInBroker {
                 POLL_SECONDS,
                 LIFETIME.toSeconds());
         if (!nodeSettings().deviceFlow()) {
-            return CompletableFuture.completedFuture(linkOnly);
+            return linkOnly;
         }
         return oidc.signInStep(source, party -> {
             OpenIdClient client = party.client();
@@ -138,12 +135,12 @@ public final class NodeSignInBroker {
     }
 
     /** Returns the result of a sign-in so far. Asks the provider at most once. */
-    public CompletableFuture<NodeSignInResult> poll(String secret, String source) {
+    public NodeSignInResult poll(String secret, String source) {
         Poll poll = open(POLL, secret, Poll::request);
         NodeSignInResult result = result(poll.request());
         DeviceGrant device = poll.device();
         if (result.owner() != null || device == null || !nodeSettings().deviceFlow()) {
-            return CompletableFuture.completedFuture(result);
+            return result;
         }
         return oidc.pollStep(source, device, result, party -> {
             Tokens tokens;
@@ -161,7 +158,7 @@ public final class NodeSignInBroker {
             if (!(oidc.sessions().resolve(session, source) instanceof ApiCallerIdentity.AccountUser user)) {
                 throw new SignInRejectedException("the user has lost access during the sign-in");
             }
-            approve(user.actor(), poll.request()).toCompletableFuture().join();
+            approve(user.actor(), poll.request());
             return result(poll.request());
         });
     }
@@ -189,8 +186,7 @@ public final class NodeSignInBroker {
     }
 
     /** Completes a browser's sign-in, and returns a short-lived credential for the user's own nodes. */
-    public CompletableFuture<AccountCredential> redeem(
-            OpenIdClient.SignInAttempt attempt, SignInRequest response, String source) {
+    public AccountCredential redeem(OpenIdClient.SignInAttempt attempt, SignInRequest response, String source) {
         requireProvider();
         return oidc.signInStep(source, party -> {
             UserSessions.Session session = oidc.sessions()
@@ -213,19 +209,19 @@ public final class NodeSignInBroker {
         return new NodeApproval(name, request.node().os(), request.from(), request.confirmationCode(), node != null);
     }
 
-    public CompletionStage<Void> approve(Actor user, String link) {
-        return approve(user, open(LINK, link, same -> same));
+    public void approve(Actor user, String link) {
+        approve(user, open(LINK, link, same -> same));
     }
 
-    private CompletionStage<Void> approve(Actor user, Request request) {
+    private void approve(Actor user, Request request) {
         NodeId node = request.node().node();
         if (node != null) {
-            return submit(user, new RenewSignIn(requireOwned(user, node).id()));
-        }
-        if (fabric.view().token(request.token()).isPresent()) {
+            submit(user, new RenewSignIn(requireOwned(user, node).id()));
+        } else if (fabric.view().token(request.token()).isPresent()) {
             throw invalid("this device has already been approved; check its terminal");
+        } else {
+            submit(user, new EnrollNode(request.token(), NodeRole.PEER));
         }
-        return submit(user, new EnrollNode(request.token(), NodeRole.PEER));
     }
 
     private Node requireOwned(Actor user, NodeId id) {
@@ -236,9 +232,8 @@ public final class NodeSignInBroker {
                         403, ProblemType.NOT_ALLOWED, "this device belongs to another user; sign in as its owner"));
     }
 
-    private CompletionStage<Void> submit(Actor user, Command command) {
-        return fabric.submit(user, new RequestId("account:" + UUID.randomUUID()), command)
-                .thenAccept(CommandOutcome::orThrow);
+    private void submit(Actor user, Command command) {
+        fabric.call(user, new RequestId("account:" + UUID.randomUUID())).submit(command);
     }
 
     private IdentityProvider.UserNodes nodeSettings() {

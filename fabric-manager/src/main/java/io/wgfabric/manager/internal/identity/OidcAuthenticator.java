@@ -9,14 +9,13 @@ import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.client.internal.identity.OperatorCredentialFile;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.manager.internal.identity.SignInMessages.DeviceSignIn;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
-import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
+import io.wgfabric.manager.internal.oidc.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInRequest;
+import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
@@ -27,13 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,10 +35,10 @@ import org.jspecify.annotations.Nullable;
  * device authorization flow (RFC 8628) on behalf of the CLI, which therefore needs neither the client secret nor a
  * connection to the provider.
  *
- * <p>No method blocks. Anyone can attempt a sign-in, so the requests to the provider have threads of their own, and
- * each source address has a share of them. Thread-safe.
+ * <p>A step of a sign-in blocks until the provider has answered. Anyone can attempt one, so the steps in progress are
+ * limited, and each source address has a share of them. Thread-safe.
  */
-public final class OidcAuthenticator implements AutoCloseable {
+public final class OidcAuthenticator {
     public static final SealedTokenType<UserSessions.Session> SESSION =
             new SealedTokenType<>(OperatorCredentialFile.SESSION_PREFIX, UserSessions.Session.class);
     private static final SealedTokenType<DeviceGrant> DEVICE_CODE =
@@ -86,9 +80,6 @@ public final class OidcAuthenticator implements AutoCloseable {
     /** Limits known callers, by ID. */
     private final PerIpQuota userQuota = new PerIpQuota(MAX_SIGN_INS, MAX_SIGN_INS_PER_SOURCE);
 
-    /** Bounded by the quotas. */
-    private final ExecutorService signInExecutor = Executors.newCachedThreadPool(THREADS);
-
     public OidcAuthenticator(
             FabricStateReplica fabric, IdentityProviderStore store, RateLimiter sourceLimiter, InstantSource clock) {
         this.sourceLimiter = sourceLimiter;
@@ -105,13 +96,31 @@ public final class OidcAuthenticator implements AutoCloseable {
         return store;
     }
 
-    private <T> CompletableFuture<T> withProvider(Step<RelyingParty, CompletableFuture<T>> action) {
-        IdentityProvider provider = store.provider().orElse(null);
-        if (provider == null) {
-            return CompletableFuture.failedFuture(new SignInRejectedException(
-                    "this cluster has no identity provider; request an operator credential file from an admin"));
+    /** Runs a step against the cluster's provider, and turns the provider's failures into problems. */
+    private <T> T withProvider(Step<T> step) {
+        try {
+            IdentityProvider provider = store.provider()
+                    .orElseThrow(
+                            () -> new SignInRejectedException(
+                                    "this cluster has no identity provider; request an operator credential file from an admin"));
+            return step.run(partyFor(provider));
+        } catch (SignInRejectedException e) {
+            throw new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            throw new ProblemDetailsException(
+                    424, ProblemType.PROVIDER_FAILED, e.getMessage() + "; operator credential files still work");
         }
-        return CompletableFuture.completedFuture(partyFor(provider)).thenCompose(unchecked(action));
+    }
+
+    private <T> T withinQuota(PerIpQuota quota, String caller, Step<T> step) {
+        if (!quota.tryAcquire(caller, 1)) {
+            throw rateLimited("too many sign-in attempts are in progress; retry later");
+        }
+        try {
+            return withProvider(step);
+        } finally {
+            quota.release(caller, 1);
+        }
     }
 
     RelyingParty partyFor(IdentityProvider provider) {
@@ -119,22 +128,22 @@ public final class OidcAuthenticator implements AutoCloseable {
                 current.updateAndGet(old -> old != null && old.provider().equals(provider) ? old : newParty(provider)));
     }
 
-    /** Runs a blocking step of a sign-in, which counts against the quota of its source address. */
-    <T> CompletableFuture<T> signInStep(String remoteAddress, Step<RelyingParty, T> step) {
-        return sourceLimiter.tryAcquire(remoteAddress)
-                ? orProblem(offload(signInQuota, remoteAddress, step))
-                : CompletableFuture.failedFuture(
-                        rateLimited("too many sign-in attempts from your address; retry later"));
+    /** Runs a step of a sign-in, which counts against the quota of its source address. */
+    <T> T signInStep(String remoteAddress, Step<T> step) {
+        if (!sourceLimiter.tryAcquire(remoteAddress)) {
+            throw rateLimited("too many sign-in attempts from your address; retry later");
+        }
+        return withinQuota(signInQuota, remoteAddress, step);
     }
 
     /**
      * Runs a step that polls for a device code. A poll that comes too early gets {@code pending}, and the provider is
      * not asked.
      */
-    <T> CompletableFuture<T> pollStep(String remoteAddress, DeviceGrant grant, T pending, Step<RelyingParty, T> step) {
+    <T> T pollStep(String remoteAddress, DeviceGrant grant, T pending, Step<T> step) {
         return pollLimiter.tryAcquire(grant.verifier()) && sourcePollLimiter.tryAcquire(remoteAddress)
-                ? orProblem(offload(signInQuota, remoteAddress, step))
-                : CompletableFuture.completedFuture(pending);
+                ? withinQuota(signInQuota, remoteAddress, step)
+                : pending;
     }
 
     private RelyingParty newParty(IdentityProvider provider) {
@@ -151,14 +160,12 @@ public final class OidcAuthenticator implements AutoCloseable {
                         "this sign-in is invalid, or the cluster's identity provider or keys have changed"));
     }
 
-    public CompletableFuture<URI> authorizationUri(OpenIdClient.SignInAttempt attempt) {
-        return orProblem(
-                party -> party.keys().client().thenApply(unchecked(client -> client.authorizationUri(attempt))));
+    public URI authorizationUri(OpenIdClient.SignInAttempt attempt) {
+        return withProvider(party -> party.client().authorizationUri(attempt));
     }
 
     /** Completes a browser sign-in by exchanging its authorization code. Fails if the user has no role. */
-    public CompletableFuture<SessionOwner> redeem(
-            OpenIdClient.SignInAttempt attempt, SignInRequest response, String remoteAddress) {
+    public SessionOwner redeem(OpenIdClient.SignInAttempt attempt, SignInRequest response, String remoteAddress) {
         return signInStep(remoteAddress, party -> {
             OpenIdClient.Tokens tokens = party.client().redeem(attempt, response);
             return new OidcSessionOwner(
@@ -168,7 +175,7 @@ public final class OidcAuthenticator implements AutoCloseable {
     }
 
     /** Starts a CLI sign-in. */
-    public CompletableFuture<DeviceSignIn> startDeviceSignIn(String remoteAddress) {
+    public DeviceSignIn startDeviceSignIn(String remoteAddress) {
         return signInStep(remoteAddress, party -> {
             String verifier = new CodeVerifier().getValue();
             DeviceSignIn signIn = party.client().authorizeDevice(verifier);
@@ -178,7 +185,7 @@ public final class OidcAuthenticator implements AutoCloseable {
     }
 
     /** Asks the provider at most once whether the user has confirmed a CLI sign-in. */
-    public CompletableFuture<UserTokenResponse> pollDeviceSignIn(String deviceCode, String remoteAddress) {
+    public UserTokenResponse pollDeviceSignIn(String deviceCode, String remoteAddress) {
         DeviceGrant grant = store.provider()
                 .flatMap(provider -> DEVICE_CODE.open(store.sessionCipher(), provider, deviceCode))
                 .orElseThrow(() -> new ProblemDetailsException(
@@ -213,11 +220,11 @@ public final class OidcAuthenticator implements AutoCloseable {
     }
 
     /** Tests the provider from this manager, bypassing the cache. */
-    public CompletableFuture<IdentityProviderHealth> check(URI redirectUri, String callerId) {
+    public IdentityProviderHealth check(URI redirectUri, String callerId) {
         if (store.provider().isEmpty()) {
-            return CompletableFuture.completedFuture(new IdentityProviderHealth(null, null, List.of()));
+            return new IdentityProviderHealth(null, null, List.of());
         }
-        return orProblem(offload(userQuota, callerId, party -> {
+        return withinQuota(userQuota, callerId, party -> {
             IdentityProvider provider = party.provider();
             try {
                 List<String> warnings =
@@ -230,51 +237,11 @@ public final class OidcAuthenticator implements AutoCloseable {
             } catch (IOException e) {
                 return new IdentityProviderHealth(provider.issuer(), e.getMessage(), List.of());
             }
-        }));
-    }
-
-    /** Moves a blocking step to a thread of its own, which counts against the caller's quota. */
-    private <T> Step<RelyingParty, CompletableFuture<T>> offload(
-            PerIpQuota quota, String caller, Step<RelyingParty, T> step) {
-        return party -> {
-            if (!quota.tryAcquire(caller, 1)) {
-                throw rateLimited("too many sign-in attempts are in progress; retry later");
-            }
-            return CompletableFuture.completedFuture(party)
-                    .thenApplyAsync(unchecked(step), signInExecutor)
-                    .whenComplete((result, failure) -> quota.release(caller, 1));
-        };
-    }
-
-    private <T> CompletableFuture<T> orProblem(Step<RelyingParty, CompletableFuture<T>> action) {
-        return withProvider(action).exceptionally(failure -> {
-            throw toProblem(failure);
         });
     }
 
-    private static RuntimeException toProblem(Throwable failure) {
-        Throwable cause = ProblemDetails.unwrap(failure);
-        if (cause instanceof SignInRejectedException) {
-            return new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage()));
-        }
-        return cause instanceof IOException
-                ? new ProblemDetailsException(
-                        424, ProblemType.PROVIDER_FAILED, cause.getMessage() + "; operator credential files still work")
-                : new CompletionException(cause);
-    }
-
-    interface Step<T, R> {
-        R apply(T input) throws IOException;
-    }
-
-    private static <T, R> Function<T, R> unchecked(Step<T, R> step) {
-        return input -> {
-            try {
-                return step.apply(input);
-            } catch (IOException e) {
-                throw new CompletionException(e);
-            }
-        };
+    interface Step<T> {
+        T run(RelyingParty party) throws IOException;
     }
 
     /** A user with a web UI session. */
@@ -299,10 +266,5 @@ public final class OidcAuthenticator implements AutoCloseable {
                     : new ApiCallerIdentity.Anonymous(
                             remoteAddress, "the cluster's identity provider has changed; sign in again");
         }
-    }
-
-    @Override
-    public void close() {
-        signInExecutor.shutdownNow();
     }
 }

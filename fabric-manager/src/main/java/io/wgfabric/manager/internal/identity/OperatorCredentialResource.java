@@ -16,7 +16,6 @@ import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.identity.OperatorInfo;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
@@ -25,34 +24,32 @@ import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.client.internal.identity.IdentityMessages.AccessItemList;
 import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorRequest;
 import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorResponse;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
 import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
 import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.keys.ClusterKeyring;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.core.internal.replica.Call;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** REST endpoints for operator credentials. */
 public final class OperatorCredentialResource {
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public OperatorCredentialResource(RestApiDependencies context, AsyncRestResponder support) {
+    public OperatorCredentialResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -79,23 +76,18 @@ public final class OperatorCredentialResource {
                         .parameter(path("operator", String.class, "ID or name of the operator.")));
     }
 
-    private void create(RestExchange exchange) {
+    private CreateOperatorResponse create(RestExchange exchange) {
         CreateOperatorRequest body = exchange.parseBody(CreateOperatorRequest.class);
         Operator operator = validated(body::operator);
         Duration ttl = body.ttlSeconds() == null ? null : Duration.ofSeconds(body.ttlSeconds());
-        support.respondToCommand(
-                exchange,
-                new CreateOperator(operator, body.owner(), ttl, body.description()),
-                201,
-                view -> createdResponse(operator, view));
+        exchange.call().submit(new CreateOperator(operator, body.owner(), ttl, body.description()));
+        return createdResponse(operator, context.fabric().view());
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            Stream<Operator> operators = read.view().operators().stream();
-            return exchange.page(
-                    read, operators, operator -> operator.id().text(), operator -> row(operator, read.view()));
-        });
+    private Page<OperatorInfo> list(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        Stream<Operator> operators = read.view().operators().stream();
+        return exchange.page(read, operators, operator -> operator.id().text(), operator -> row(operator, read.view()));
     }
 
     private OperatorInfo row(Operator operator, FabricStateView view) {
@@ -114,29 +106,25 @@ public final class OperatorCredentialResource {
                 view.credentialProblem(operator).map(Message::toString).orElse(null));
     }
 
-    private void listCreated(RestExchange exchange) {
+    private AccessItemList listCreated(RestExchange exchange) {
         String idOrName = exchange.pathParam("operator");
-        support.respondToRead(exchange, read -> {
-            String id = OperatorId.isValid(idOrName)
-                    ? idOrName
-                    : findByName(read.view(), idOrName).text();
-            return new AccessItemList(UserDirectory.inventoryOf(
-                    read.view(), id, false, context.fabric().time()));
-        });
+        ReadResult read = exchange.read();
+        String id = OperatorId.isValid(idOrName)
+                ? idOrName
+                : findByName(read.view(), idOrName).text();
+        return new AccessItemList(UserDirectory.inventoryOf(
+                read.view(), id, false, context.fabric().time()));
     }
 
-    private void revoke(RestExchange exchange) {
-        RequestId requestId = exchange.requestId();
-        CompletionStage<CommandOutcome> outcome = resolveId(exchange.pathParam("operator"))
-                .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
-        support.respondNoContent(exchange, outcome.thenApply(CommandOutcome::orThrow));
-    }
-
-    /** Resolves an operator ID or name. An ID is not checked, so that a retried command gets the original response. */
-    private CompletionStage<OperatorId> resolveId(String idOrName) {
-        return OperatorId.isValid(idOrName)
-                ? CompletableFuture.completedFuture(new OperatorId(idOrName))
-                : support.readLatest().thenApply(read -> findByName(read.view(), idOrName));
+    private RestBody revoke(RestExchange exchange) {
+        Call call = exchange.call();
+        String idOrName = exchange.pathParam("operator");
+        // An ID is not checked, so that a retried command gets the original response.
+        OperatorId id = OperatorId.isValid(idOrName)
+                ? new OperatorId(idOrName)
+                : findByName(context.fabric().confirmedView(), idOrName);
+        call.submit(new RevokeOperator(id));
+        return RestBody.NO_CONTENT;
     }
 
     private static OperatorId findByName(FabricStateView view, String name) {

@@ -6,7 +6,6 @@ import io.wgfabric.manager.internal.oidc.OpenIdClient;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Caches an identity provider's endpoints and signing keys. Thread-safe. */
@@ -24,13 +23,13 @@ final class ProviderKeyCache {
                 clock);
     }
 
-    /** Returns the provider's client, or fails with an {@link IOException}. */
-    CompletableFuture<OpenIdClient> client() {
-        return cache.get(entry -> true).thenApply(Entry::client);
+    /** Returns the provider's client. */
+    OpenIdClient client() throws IOException {
+        return cache.get(_ -> true).client();
     }
 
-    /** Returns a verifier whose keys are recent enough for the token, or fails with an {@link IOException}. */
-    CompletableFuture<IdTokenVerifier> verifierFor(String idToken) {
-        return cache.get(entry -> !entry.verifier().lacksKeyFor(idToken)).thenApply(Entry::verifier);
+    /** Returns a verifier whose keys are recent enough for the token. */
+    IdTokenVerifier verifierFor(String idToken) throws IOException {
+        return cache.get(entry -> !entry.verifier().lacksKeyFor(idToken)).verifier();
     }
 }

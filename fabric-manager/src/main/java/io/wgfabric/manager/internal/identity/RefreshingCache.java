@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches what an issuer publishes, such as its signing keys. Reading the cache takes no lock, and all callers that need
- * a newer value share one request without holding a thread. Requests are delayed instead of refused, so that forged key
+ * a newer value share one request. Requests are delayed instead of refused, so that forged key
  * IDs can neither flood the issuer nor keep out a new key. Thread-safe.
  */
 final class RefreshingCache<T> {
@@ -42,17 +41,22 @@ final class RefreshingCache<T> {
         this.clock = clock;
     }
 
-    /** Returns the cached value if it is recent and usable, and otherwise a new one. Fails with an {@link IOException}. */
-    CompletableFuture<T> get(Predicate<T> isUsable) {
-        return Optional.ofNullable(latest)
-                .filter(entry -> Duration.between(entry.fetchedAt(), clock.instant())
-                                .abs()
-                                .compareTo(MAX_AGE)
-                        < 0)
-                .map(Entry::value)
-                .filter(isUsable)
-                .map(CompletableFuture::completedFuture)
-                .orElseGet(this::refresh);
+    /** Returns the cached value if it is recent and usable, and otherwise waits for a new one. */
+    T get(Predicate<T> isUsable) throws IOException {
+        Entry<T> entry = latest;
+        if (entry != null
+                && Duration.between(entry.fetchedAt(), clock.instant()).abs().compareTo(MAX_AGE) < 0
+                && isUsable.test(entry.value())) {
+            return entry.value();
+        }
+        try {
+            return refresh().join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof IOException cause) {
+                throw cause;
+            }
+            throw e;
+        }
     }
 
     private synchronized CompletableFuture<T> refresh() {

@@ -8,8 +8,6 @@ import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the tokens of one identity provider into verified users. Methods that throw {@link IOException} block. Thread-safe. */
@@ -31,17 +29,13 @@ final class RelyingParty {
         return provider;
     }
 
-    ProviderKeyCache keys() {
-        return keys;
-    }
-
     /** Returns whether the latest sign-in came without a refresh token. */
     boolean lacksRefreshTokens() {
         return lacksRefreshTokens;
     }
 
     OpenIdClient client() throws IOException {
-        return await(keys.client());
+        return keys.client();
     }
 
     /** Verifies the tokens of a new sign-in. The nonce is null in the device flow. */
@@ -71,7 +65,7 @@ final class RelyingParty {
     }
 
     private ProviderClaims verify(String idToken, @Nullable String nonce) throws IOException {
-        return await(keys.verifierFor(idToken)).verify(idToken, nonce);
+        return keys.verifierFor(idToken).verify(idToken, nonce);
     }
 
     /** A provider may return the claims of a scope only from its UserInfo endpoint (Core section 5.4). */
@@ -86,17 +80,6 @@ final class RelyingParty {
         String response = client().fetchUserInfo(tokens.accessToken()).orElse(null);
         return response == null
                 ? Optional.empty()
-                : Optional.of(await(keys.verifierFor(response)).verifyUserInfo(response, subject));
-    }
-
-    private static <T> T await(CompletableFuture<T> future) throws IOException {
-        try {
-            return future.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof IOException cause) {
-                throw cause;
-            }
-            throw e;
-        }
+                : Optional.of(keys.verifierFor(response).verifyUserInfo(response, subject));
     }
 }

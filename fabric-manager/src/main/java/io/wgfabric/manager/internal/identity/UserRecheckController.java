@@ -101,7 +101,7 @@ public final class UserRecheckController implements AutoCloseable {
 
     private void recheckAll(RelyingParty party) {
         failure = null;
-        FabricStateView view = fabric.freshView().toCompletableFuture().join();
+        FabricStateView view = fabric.confirmedView();
         CompletableFuture.allOf(view.users().stream()
                         .filter(user -> needsCheck(party, user))
                         .map(user -> CompletableFuture.runAsync(() -> recheckIfLeader(party, user.id()), requests))
@@ -201,9 +201,8 @@ public final class UserRecheckController implements AutoCloseable {
     }
 
     private void submit(Command command) {
-        fabric.submit(Actor.system("sign-in"), new RequestId("recheck:" + UUID.randomUUID()), command)
-                .toCompletableFuture()
-                .join();
+        fabric.call(Actor.system("sign-in"), new RequestId("recheck:" + UUID.randomUUID()))
+                .trySubmit(command);
     }
 
     /** Waits briefly for the checks in progress, because a user whose rotated token is lost has to sign in again. */

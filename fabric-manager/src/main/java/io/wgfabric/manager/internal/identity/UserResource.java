@@ -12,20 +12,34 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
 import io.wgfabric.api.identity.UserApi.UserDetails;
 import io.wgfabric.api.identity.UserInfo;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.client.internal.identity.IdentityMessages.LinkUserRequest;
 import io.wgfabric.client.internal.identity.IdentityMessages.RenameUserRequest;
 import io.wgfabric.client.internal.identity.IdentityMessages.SetGroupsRequest;
 import io.wgfabric.client.internal.identity.IdentityMessages.SuspendUserRequest;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenameUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.ResumeUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetUserGroups;
+import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
 import io.wgfabric.core.internal.identity.UserDirectory;
+import io.wgfabric.core.internal.replica.Call;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 
 /** REST endpoints with which operators manage users. */
 public final class UserResource {
@@ -34,14 +48,10 @@ public final class UserResource {
     private static final String KEEP_DESCRIPTION =
             "Keep the user's join rules, and the nodes that the user has admitted but does not own.";
 
-    private final UserDirectory users;
-    private final AsyncRestResponder support;
-    private final InstantSource clock;
+    private final FabricStateReplica fabric;
 
-    public UserResource(UserDirectory users, AsyncRestResponder support, InstantSource clock) {
-        this.users = users;
-        this.support = support;
-        this.clock = clock;
+    public UserResource(FabricStateReplica fabric) {
+        this.fabric = fabric;
     }
 
     public List<ApiRoute> routes() {
@@ -99,70 +109,70 @@ public final class UserResource {
                         .returns(UserInfo.class));
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> exchange.page(
-                        read, read.view().users().stream(), User::id, UserDirectory.describer(read.view())));
+    private Page<UserInfo> list(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        return exchange.page(read, read.view().users().stream(), User::id, UserDirectory.describer(read.view()));
     }
 
-    private void show(RestExchange exchange) {
+    private UserDetails show(RestExchange exchange) {
         boolean keep = exchange.booleanParam(KEEP);
-        support.respondToRead(exchange, read -> {
-            User user = UserDirectory.find(read.view(), exchange.pathParam("user"));
-            return new UserDetails(
-                    UserDirectory.describer(read.view()).apply(user),
-                    UserDirectory.inventoryOf(read.view(), user.id(), keep, clock.instant()));
-        });
+        FabricStateView view = exchange.read().view();
+        User user = UserDirectory.find(view, exchange.pathParam("user"));
+        return new UserDetails(
+                describe(view, user.id()), UserDirectory.inventoryOf(view, user.id(), keep, fabric.time()));
     }
 
-    private void remove(RestExchange exchange) {
-        support.respondAsync(
-                exchange,
-                users.remove(
-                        exchange.actor(),
-                        exchange.requestId(),
-                        exchange.pathParam("user"),
-                        exchange.booleanParam(KEEP)));
+    private UserInfo remove(RestExchange exchange) {
+        boolean keep = exchange.booleanParam(KEEP);
+        return update(exchange, id -> new RemoveUser(id, keep));
     }
 
-    private void restore(RestExchange exchange) {
-        support.respondAsync(
-                exchange, users.restore(exchange.actor(), exchange.requestId(), exchange.pathParam("user")));
+    private UserInfo restore(RestExchange exchange) {
+        return update(exchange, RestoreUser::new);
     }
 
-    private void suspend(RestExchange exchange) {
+    private UserInfo suspend(RestExchange exchange) {
         String reason = exchange.parseBody(SuspendUserRequest.class).reason();
-        support.respondAsync(
-                exchange, users.suspend(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), reason));
+        return update(exchange, id -> new SuspendUser(id, reason));
     }
 
-    private void resume(RestExchange exchange) {
-        support.respondAsync(
-                exchange, users.resume(exchange.actor(), exchange.requestId(), exchange.pathParam("user")));
+    private UserInfo resume(RestExchange exchange) {
+        return update(exchange, ResumeUser::new);
     }
 
-    private void link(RestExchange exchange) {
+    private UserInfo link(RestExchange exchange) {
         var account = exchange.parseBody(LinkUserRequest.class);
-        support.respondAsync(
-                exchange,
-                users.link(
-                        exchange.actor(),
-                        exchange.requestId(),
-                        exchange.pathParam("user"),
-                        account.issuer(),
-                        account.subject()));
+        Call call = exchange.call();
+        String idOrName = exchange.pathParam("user");
+        String newId = User.idOf(account.issuer(), account.subject());
+        Optional<User> found = fabric.confirmedView().user(idOrName);
+        // A retry by name finds the user under the new ID, and must not submit another command.
+        if (found.filter(user -> user.id().equals(newId)).isEmpty()) {
+            String user = found.filter(User::nameApproved).map(User::id).orElse(idOrName);
+            call.submit(new LinkUser(user, account.issuer(), account.subject()));
+        }
+        return describe(fabric.view(), newId);
     }
 
-    private void rename(RestExchange exchange) {
+    private UserInfo rename(RestExchange exchange) {
         String name = exchange.parseBody(RenameUserRequest.class).name();
-        support.respondAsync(
-                exchange, users.rename(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), name));
+        return update(exchange, id -> new RenameUser(id, name));
     }
 
-    private void setGroups(RestExchange exchange) {
+    private UserInfo setGroups(RestExchange exchange) {
         Set<String> groups = exchange.parseBody(SetGroupsRequest.class).groups();
-        support.respondAsync(
-                exchange, users.setGroups(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), groups));
+        return update(exchange, id -> new SetUserGroups(id, new TreeSet<>(groups)));
+    }
+
+    private UserInfo update(RestExchange exchange, Function<String, Command> command) {
+        Call call = exchange.call();
+        String id = UserDirectory.find(fabric.confirmedView(), exchange.pathParam("user"))
+                .id();
+        call.submit(command.apply(id));
+        return describe(fabric.view(), id);
+    }
+
+    private static UserInfo describe(FabricStateView view, String id) {
+        return UserDirectory.describer(view).apply(UserDirectory.find(view, id));
     }
 }

@@ -126,9 +126,7 @@ final class UserSessions {
         }
         Bytes sealed = refreshToken == null ? null : store.sealRefreshToken(user.id(), refreshToken);
         var command = new SignInUser(user.id(), verified.groups(), sealed, verified.nameVerified());
-        return fabric.submit(user, new RequestId("sign-in:" + UUID.randomUUID()), command)
-                .toCompletableFuture()
-                .join();
+        return fabric.call(user, new RequestId("sign-in:" + UUID.randomUUID())).trySubmit(command);
     }
 
     /**

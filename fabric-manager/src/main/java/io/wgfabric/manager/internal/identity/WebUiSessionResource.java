@@ -16,21 +16,20 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.manager.internal.identity.SignInMessages.IdentityProviderInfo;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInLink;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInOptions;
-import io.wgfabric.manager.internal.identity.SignInMessages.SignInRequest;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
-import io.wgfabric.manager.internal.rest.AuthFilter;
-import io.wgfabric.manager.internal.rest.CsrfGuard;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
-import io.wgfabric.manager.internal.rest.WebUiAssets;
+import io.wgfabric.manager.internal.oidc.SignInMessages.IdentityProviderInfo;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInLink;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInOptions;
+import io.wgfabric.manager.internal.oidc.SignInMessages.SignInRequest;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.CsrfGuard;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.manager.internal.ui.WebUiAssets;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Instant;
@@ -39,26 +38,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for web UI sign-in and sign-out. Users sign in with a credential, a link or the identity provider. */
 public final class WebUiSessionResource {
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
     private final AuthFilter auth;
     private final WebUiSessionStore sessions;
     private final OidcAuthenticator oidc;
 
     public WebUiSessionResource(
-            RestApiDependencies context,
-            AsyncRestResponder support,
-            AuthFilter auth,
-            WebUiSessionStore sessions,
-            OidcAuthenticator oidc) {
+            RestApiDependencies context, AuthFilter auth, WebUiSessionStore sessions, OidcAuthenticator oidc) {
         this.context = context;
-        this.support = support;
         this.auth = auth;
         this.sessions = sessions;
         this.oidc = oidc;
@@ -125,8 +117,8 @@ public final class WebUiSessionResource {
         }
     }
 
-    private void open(RestExchange exchange) {
-        exchange.sendJson(201, startSession(exchange, credentialOwner(exchange)));
+    private SessionInfo open(RestExchange exchange) {
+        return startSession(exchange, credentialOwner(exchange));
     }
 
     private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
@@ -162,8 +154,8 @@ public final class WebUiSessionResource {
                         + " in the Authorization header");
     }
 
-    private void show(RestExchange exchange) {
-        exchange.noStore().sendJson(200, Objects.requireNonNull(currentSession(exchange)));
+    private SessionInfo show(RestExchange exchange) {
+        return Objects.requireNonNull(currentSession(exchange.noStore()));
     }
 
     private @Nullable SessionInfo currentSession(RestExchange exchange) {
@@ -181,31 +173,29 @@ public final class WebUiSessionResource {
                 secret == null ? null : sessions.expiresAt(secret).orElse(null));
     }
 
-    private void close(RestExchange exchange) {
+    private RestBody close(RestExchange exchange) {
         String secret = exchange.cookie(WebUiSessionStore.COOKIE);
         if (secret != null) {
             sessions.close(secret);
         }
-        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=; Max-Age=0" + COOKIE_ATTRIBUTES)
-                .status(204);
+        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=; Max-Age=0" + COOKIE_ATTRIBUTES);
+        return RestBody.NO_CONTENT;
     }
 
     /** Responds with the available sign-in methods. Open to anyone, so that loading the UI is not audited. */
-    private void signInOptions(RestExchange exchange) {
+    private SignInOptions signInOptions(RestExchange exchange) {
         exchange.noStore();
         IdentityProviderInfo provider = oidc.store()
                 .provider()
                 .map(settings -> signInOptions(settings, exchange))
                 .orElse(null);
         if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
-            exchange.sendJson(200, new SignInOptions(currentSession(exchange), provider, null));
-            return;
+            return new SignInOptions(currentSession(exchange), provider, null);
         }
         SignInAttempt attempt = attempt(exchange, WebUiSessionStore.newSecret());
         String cookie = ATTEMPT_COOKIE + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + COOKIE_ATTRIBUTES;
         exchange.header("Set-Cookie", cookie);
-        CompletableFuture<URI> url = oidc.authorizationUri(attempt);
-        support.respondInline(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
+        return new SignInOptions(null, provider, oidc.authorizationUri(attempt).toString());
     }
 
     private IdentityProviderInfo signInOptions(IdentityProvider provider, RestExchange exchange) {
@@ -233,26 +223,23 @@ public final class WebUiSessionResource {
         }
     }
 
-    private void createLink(RestExchange exchange) {
+    private SignInLink createLink(RestExchange exchange) {
         String link = context.webUiUrl() + "#code=" + sessions.createLink(credentialOwner(exchange));
         Instant expires =
                 context.clock().instant().plus(WebUiSessionStore.LINK_LIFETIME).truncatedTo(ChronoUnit.SECONDS);
-        exchange.noStore().sendJson(201, new SignInLink(link, expires));
+        exchange.noStore();
+        return new SignInLink(link, expires);
     }
 
-    private void redeem(RestExchange exchange) {
+    private SessionInfo redeem(RestExchange exchange) {
         SignInRequest body = exchange.parseBody(SignInRequest.class);
-        CompletableFuture<SessionInfo> opened = CompletableFuture.completedFuture(body)
-                .thenCompose(request -> request.state() == null
-                        ? CompletableFuture.completedFuture(redeemLink(request))
-                        : redeemAuthorizationCode(exchange, request))
-                .thenApply(owner -> startSession(exchange, owner));
-        CompletableFuture<SessionInfo> audited = opened.whenComplete((session, failure) -> {
-            if (failure != null) {
-                auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
-            }
-        });
-        support.respondInline(exchange, audited, 201, session -> session);
+        try {
+            return startSession(
+                    exchange, body.state() == null ? redeemLink(body) : redeemAuthorizationCode(exchange, body));
+        } catch (RuntimeException e) {
+            auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
+            throw e;
+        }
     }
 
     private WebUiSessionStore.SessionOwner redeemLink(SignInRequest body) {
@@ -261,8 +248,7 @@ public final class WebUiSessionResource {
                         "sign-in link has expired or was already used; run 'fabric operator login' to create another"));
     }
 
-    private CompletableFuture<WebUiSessionStore.SessionOwner> redeemAuthorizationCode(
-            RestExchange exchange, SignInRequest body) {
+    private WebUiSessionStore.SessionOwner redeemAuthorizationCode(RestExchange exchange, SignInRequest body) {
         return oidc.redeem(
                 requireAttempt(exchange, body), body, exchange.caller().remoteAddress());
     }

@@ -6,22 +6,21 @@ import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the join rule that admits a workload's JWT, and tells the operator why none does. No method blocks. Thread-safe. */
+/** Finds the join rule that admits a workload's JWT, and tells the operator why none does.  Thread-safe. */
 public final class WorkloadAuthenticator {
     private static final System.Logger LOGGER = System.getLogger(WorkloadAuthenticator.class.getName());
 
@@ -50,8 +49,8 @@ public final class WorkloadAuthenticator {
                         source));
     }
 
-    /** Returns the first rule that admits a JWT, or fails with a {@link ProblemDetailsException}. */
-    public CompletableFuture<StoredJoinRule> authenticate(WorkloadJwt jwt, List<StoredJoinRule> rules, String source) {
+    /** Returns the first rule that admits a JWT, or throws a {@link ProblemDetailsException}. May wait for the issuer. */
+    public StoredJoinRule authenticate(WorkloadJwt jwt, List<StoredJoinRule> rules, String source) {
         discovered
                 .keySet()
                 .retainAll(
@@ -60,48 +59,47 @@ public final class WorkloadAuthenticator {
                 .filter(stored -> jwt.hasIssuer(stored.rule().issuer()))
                 .toList();
         if (candidates.isEmpty()) {
-            return CompletableFuture.failedFuture(refuse(
+            throw refuse(
                     "claim 'iss'",
                     "no join rule matches the claim 'iss' of this JWT, which is " + jwt.describe("iss")
                             + "; add one with 'fabric apply'",
-                    source));
+                    source);
         }
         // Kubernetes clusters often share an issuer URL, so each rule's own keys decide.
-        Map<List<Object>, CompletableFuture<Boolean>> checks = new HashMap<>();
-        Function<StoredJoinRule, CompletableFuture<Boolean>> check = stored -> checks.computeIfAbsent(
-                List.of(
-                        Issuer.of(stored.rule()),
-                        Optional.ofNullable(stored.rule().jwks())),
-                key -> verifySignature(jwt, stored.rule()));
-        return CompletableFuture.allOf(candidates.stream().map(check).toArray(CompletableFuture<?>[]::new))
-                .handle((done, failure) -> {
-                    List<StoredJoinRule> verified = candidates.stream()
-                            .filter(stored -> check.apply(stored)
-                                    .exceptionally(cause -> false)
-                                    .join())
-                            .toList();
-                    if (verified.isEmpty() && failure != null) {
-                        throw new ProblemDetailsException(
-                                424,
-                                ProblemType.PROVIDER_FAILED,
-                                ProblemDetails.unwrap(failure).getMessage()
-                                        + "; if managers cannot reach the issuer, set the join rule's jwksFile");
-                    }
-                    return select(jwt, verified, source);
-                });
+        Map<List<Object>, Boolean> signedByKeys = new HashMap<>();
+        List<StoredJoinRule> verified = new ArrayList<>();
+        IOException failure = null;
+        for (StoredJoinRule stored : candidates) {
+            List<Object> keys = List.of(
+                    Issuer.of(stored.rule()), Optional.ofNullable(stored.rule().jwks()));
+            try {
+                if (signedByKeys.putIfAbsent(keys, false) == null) {
+                    signedByKeys.put(keys, verifySignature(jwt, stored.rule()));
+                }
+            } catch (IOException e) {
+                failure = e;
+            }
+            if (signedByKeys.getOrDefault(keys, false)) {
+                verified.add(stored);
+            }
+        }
+        if (verified.isEmpty() && failure != null) {
+            throw new ProblemDetailsException(
+                    424,
+                    ProblemType.PROVIDER_FAILED,
+                    failure.getMessage() + "; if managers cannot reach the issuer, set the join rule's jwksFile");
+        }
+        return select(jwt, verified, source);
     }
 
-    private CompletableFuture<Boolean> verifySignature(WorkloadJwt jwt, JoinRule rule) {
+    private boolean verifySignature(WorkloadJwt jwt, JoinRule rule) throws IOException {
         if (rule.jwks() != null) {
-            return CompletableFuture.completedFuture(jwt.isSignedBy(WorkloadJwt.parseKeys(rule.jwks())));
+            return jwt.isSignedBy(WorkloadJwt.parseKeys(rule.jwks()));
         }
-        return discovered
-                .computeIfAbsent(
-                        Issuer.of(rule),
-                        issuer ->
-                                new RefreshingCache<>(() -> WorkloadJwt.discoverKeys(issuer.url(), issuer.ca()), clock))
-                .get(jwt::isSignedBy)
-                .thenApply(jwt::isSignedBy);
+        RefreshingCache<JWKSet> keys = discovered.computeIfAbsent(
+                Issuer.of(rule),
+                issuer -> new RefreshingCache<>(() -> WorkloadJwt.discoverKeys(issuer.url(), issuer.ca()), clock));
+        return jwt.isSignedBy(keys.get(jwt::isSignedBy));
     }
 
     /** A refusal names the rule that came closest. Anyone can get a JWT of a public issuer, so it omits the expected value. */

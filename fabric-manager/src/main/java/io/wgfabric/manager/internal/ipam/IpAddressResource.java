@@ -20,17 +20,20 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.client.internal.ipam.IpamMessages.AddPoolRequest;
 import io.wgfabric.client.internal.ipam.IpamMessages.ReserveAddressRequest;
-import io.wgfabric.core.internal.ipam.IpamService;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReleaseAddress;
+import io.wgfabric.core.internal.ipam.IpamCommands.RemovePool;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +43,9 @@ public final class IpAddressResource {
     private static final int MAX_LIMIT = 1_000;
 
     private final RestApiDependencies context;
-    private final IpamService ipam;
-    private final AsyncRestResponder support;
 
-    public IpAddressResource(RestApiDependencies context, AsyncRestResponder support) {
+    public IpAddressResource(RestApiDependencies context) {
         this.context = context;
-        ipam = context.api().ipam();
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -82,25 +81,23 @@ public final class IpAddressResource {
                         .returns(AddressAllocationInfo.class));
     }
 
-    private void listPools(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            List<PoolUsage> pools = read.view().pools();
-            Stream<Integer> indexes = IntStream.range(0, pools.size()).boxed();
-            return exchange.page(read, indexes, index -> String.format(Locale.ROOT, "%03d", index), pools::get);
-        });
+    private Page<PoolUsage> listPools(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        List<PoolUsage> pools = read.view().pools();
+        Stream<Integer> indexes = IntStream.range(0, pools.size()).boxed();
+        return exchange.page(read, indexes, index -> String.format(Locale.ROOT, "%03d", index), pools::get);
     }
 
-    private void listAddresses(RestExchange exchange) {
+    private Page<AddressAllocationInfo> listAddresses(RestExchange exchange) {
         int limit = exchange.numberParam("limit", MAX_LIMIT, 1, MAX_LIMIT);
         String text = exchange.queryParam("after");
         Address after = text == null
                 ? null
                 : parse(text, "query parameter 'after' must be the last address of the previous page");
-        support.respondToRead(exchange, read -> page(read, after, limit));
+        return page(exchange.read(), after, limit);
     }
 
-    private static Page<AddressAllocationInfo> page(
-            AsyncRestResponder.ReadResult read, @Nullable Address after, int limit) {
+    private static Page<AddressAllocationInfo> page(ReadResult read, @Nullable Address after, int limit) {
         FabricStateView view = read.view();
         List<AddressStatus> uses = view.addresses(after, limit + 1);
         List<AddressAllocationInfo> rows =
@@ -109,30 +106,36 @@ public final class IpAddressResource {
         return new Page<>(rows, next, view.revision(), read.staleFlag());
     }
 
-    private void addPool(RestExchange exchange) {
+    private PoolUsage addPool(RestExchange exchange) {
         Prefix pool = exchange.parseBody(AddPoolRequest.class).pool();
-        support.respondAsync(exchange, ipam.addPool(exchange.actor(), exchange.requestId(), pool), 201, usage -> usage);
+        exchange.call().submit(new AddPool(pool));
+        return context.fabric()
+                .view()
+                .pool(pool)
+                .orElseThrow(() -> invalid("pool " + pool + " was added, but has since been removed"));
     }
 
-    private void removePool(RestExchange exchange) {
+    private RestBody removePool(RestExchange exchange) {
         Prefix pool;
         try {
             pool = Prefix.parse(exchange.pathParam("network") + "/" + exchange.pathParam("length"));
         } catch (IllegalArgumentException e) {
             throw invalid("invalid pool: expected a CIDR such as 10.81.0.0/16");
         }
-        support.respondNoContent(exchange, ipam.removePool(exchange.actor(), exchange.requestId(), pool));
+        exchange.call().submit(new RemovePool(pool));
+        return RestBody.NO_CONTENT;
     }
 
-    private void reserve(RestExchange exchange) {
+    private AddressAllocationInfo reserve(RestExchange exchange) {
         ReserveAddressRequest body = exchange.parseBody(ReserveAddressRequest.class);
-        respondWithAddress(
-                exchange, ipam.reserve(exchange.actor(), exchange.requestId(), body.address(), body.name()), 201);
+        exchange.call().submit(new ReserveAddress(body.address(), body.name()));
+        return describe(body.address());
     }
 
-    private void release(RestExchange exchange) {
+    private AddressAllocationInfo release(RestExchange exchange) {
         Address address = pathAddress(exchange);
-        respondWithAddress(exchange, ipam.release(exchange.actor(), exchange.requestId(), address), 200);
+        exchange.call().submit(new ReleaseAddress(address));
+        return describe(address);
     }
 
     public static Address pathAddress(RestExchange exchange) {
@@ -140,12 +143,11 @@ public final class IpAddressResource {
                 exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
     }
 
-    private void respondWithAddress(RestExchange exchange, CompletionStage<AddressStatus> change, int status) {
-        support.respondAsync(
-                exchange,
-                change,
-                status,
-                address -> row(address, context.fabric().view()));
+    private AddressAllocationInfo describe(Address address) {
+        FabricStateView view = context.fabric().view();
+        return view.address(address)
+                .map(status -> row(status, view))
+                .orElseThrow(() -> invalid("address " + address + " is not an allocatable address of any pool"));
     }
 
     private static Address parse(String text, String errorMessage) {

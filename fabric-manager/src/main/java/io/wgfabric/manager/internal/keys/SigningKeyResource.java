@@ -18,17 +18,18 @@ import io.wgfabric.api.keys.SigningKeyInfo.State;
 import io.wgfabric.client.internal.keys.KeyMessages.CaBundle;
 import io.wgfabric.client.internal.keys.KeyMessages.RetireKeyRequest;
 import io.wgfabric.core.internal.crypto.PemFiles;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** REST endpoints for the keys that sign join tokens, netmaps and certificates. */
@@ -36,11 +37,9 @@ public final class SigningKeyResource {
     private static final ApiParameter KEY_TYPE = path("key", SigningKeyType.class, "Type of the signing key.");
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public SigningKeyResource(RestApiDependencies context, AsyncRestResponder support) {
+    public SigningKeyResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -66,37 +65,31 @@ public final class SigningKeyResource {
                         .returns(SigningKeyInfo.class));
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.view();
-            Stream<SigningKeyType> keys =
-                    Stream.of(SigningKeyType.values()).sorted(Comparator.comparing(SigningKeyType::text));
-            return exchange.page(
-                    read, keys, SigningKeyType::text, key -> row(key, view.signingKeyGenerations(key), view));
-        });
+    private Page<SigningKeyInfo> list(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        FabricStateView view = read.view();
+        Stream<SigningKeyType> keys =
+                Stream.of(SigningKeyType.values()).sorted(Comparator.comparing(SigningKeyType::text));
+        return exchange.page(read, keys, SigningKeyType::text, key -> row(key, view.signingKeyGenerations(key), view));
     }
 
-    private void caBundle(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> new CaBundle(PemFiles.format(
-                        TrustBundle.of(Netmap.caCertificates(read.view())).trustedCas())));
+    private CaBundle caBundle(RestExchange exchange) {
+        return new CaBundle(PemFiles.format(
+                TrustBundle.of(Netmap.caCertificates(exchange.read().view())).trustedCas()));
     }
 
-    private void rotate(RestExchange exchange) {
+    private SigningKeyInfo rotate(RestExchange exchange) {
         SigningKeyType key = parseKey(exchange);
-        respond(exchange, key, context.signing().rotate(exchange.actor(), exchange.requestId(), key));
+        SigningKeyVersions keys = context.signing().rotate(exchange.call(), key);
+        return row(key, keys, context.fabric().view());
     }
 
-    private void respond(RestExchange exchange, SigningKeyType key, CompletionStage<SigningKeyVersions> change) {
-        support.respondAsync(
-                exchange, change, 200, keys -> row(key, keys, context.fabric().view()));
-    }
-
-    private void retire(RestExchange exchange) {
+    private SigningKeyInfo retire(RestExchange exchange) {
         SigningKeyType key = parseKey(exchange);
         int generation = exchange.parseBody(RetireKeyRequest.class).generation();
-        respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
+        exchange.call().submit(new RetireSigningKey(key, generation));
+        FabricStateView view = context.fabric().view();
+        return row(key, view.signingKeyGenerations(key), view);
     }
 
     private static SigningKeyType parseKey(RestExchange exchange) {

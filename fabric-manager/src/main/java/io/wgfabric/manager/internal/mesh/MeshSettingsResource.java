@@ -17,23 +17,19 @@ import io.wgfabric.client.internal.mesh.MeshMessages.SetPresharedKeysRequest;
 import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.EntityTags;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 
 /** REST endpoints for the cluster-wide mesh settings. */
 public final class MeshSettingsResource {
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public MeshSettingsResource(RestApiDependencies context, AsyncRestResponder support) {
+    public MeshSettingsResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -56,24 +52,22 @@ public final class MeshSettingsResource {
                         .returns(MeshStatus.class));
     }
 
-    private void show(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            MeshStatus mesh = toResponse(read.view());
-            exchange.setEntityTag(mesh.etag());
-            return mesh;
-        });
+    private MeshStatus show(RestExchange exchange) {
+        MeshStatus mesh = toResponse(exchange.read().view());
+        exchange.setEntityTag(mesh.etag());
+        return mesh;
     }
 
-    private void update(RestExchange exchange) {
+    private MeshStatus update(RestExchange exchange) {
         MeshSettings settings = exchange.parseBody(MeshSettings.class);
-        support.respondToCommand(exchange, new SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
+        exchange.call().submit(new SetMeshSettings(settings, exchange.ifMatch()));
+        return toResponse(context.fabric().view());
     }
 
-    private void setPresharedKeys(RestExchange exchange) {
+    private MeshStatus setPresharedKeys(RestExchange exchange) {
         boolean enabled = exchange.parseBody(SetPresharedKeysRequest.class).enabled();
-        CompletionStage<?> change = context.preshared().set(exchange.actor(), exchange.requestId(), enabled);
-        support.respondAsync(
-                exchange, change, 200, keys -> toResponse(context.fabric().view()));
+        context.preshared().set(exchange.call(), enabled);
+        return toResponse(context.fabric().view());
     }
 
     private MeshStatus toResponse(FabricStateView view) {

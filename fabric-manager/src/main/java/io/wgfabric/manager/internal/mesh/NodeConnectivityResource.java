@@ -17,14 +17,16 @@ import io.wgfabric.api.mesh.MeshApi.ProbeOutcome;
 import io.wgfabric.api.mesh.TunnelInfo;
 import io.wgfabric.client.internal.mesh.MeshMessages.NodeTunnelReports;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.nodes.NodeResource;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.ProbeMessages;
@@ -48,15 +50,12 @@ public final class NodeConnectivityResource {
     private static final double RESULTS_PER_SECOND = 10;
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
     private final ProbeDispatcher probes;
     private final RateLimiter resultLimiter =
             new RateLimiter(System::nanoTime, ProbeDispatcher.MAX_PENDING, RESULTS_PER_SECOND);
 
-    public NodeConnectivityResource(
-            RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender streams) {
+    public NodeConnectivityResource(RestApiDependencies context, NetmapUpdateSender streams) {
         this.context = context;
-        this.support = support;
         probes = new ProbeDispatcher(
                 message -> context.fabric().broadcast(ProbeDispatcher.TOPIC, message), streams::sendProbe);
         context.fabric().onDatagram(ProbeDispatcher.TOPIC, (sender, datagram) -> probes.onDatagram(datagram));
@@ -89,27 +88,25 @@ public final class NodeConnectivityResource {
                         .returnsPage(NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES));
     }
 
-    private void listForNode(RestExchange exchange) {
+    private Page<TunnelInfo> listForNode(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");
-        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
-            FabricStateView view = read.view();
-            Stream<TunnelStatus> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
-            return exchange.page(read, reports, report -> report.peer().text(), report -> row(view, report));
-        });
+        ReadResult read = exchange.readForCaller();
+        FabricStateView view = read.view();
+        Stream<TunnelStatus> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
+        return exchange.page(read, reports, report -> report.peer().text(), report -> row(view, report));
     }
 
-    private void listForMesh(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.view();
-            List<Node> nodes =
-                    view.nodes().stream().filter(node -> !node.isDevice()).toList();
-            Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(
-                    node.id(),
-                    activePairs(view, node),
-                    nodes.size() > MAX_MATRIX_NODES ? null : hiddenFrom(view, node, nodes));
-            return exchange.page(
-                    MAX_NODES, read, nodes.stream(), node -> node.id().text(), row);
-        });
+    private Page<NodeTunnelReports> listForMesh(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        FabricStateView view = read.view();
+        List<Node> nodes =
+                view.nodes().stream().filter(node -> !node.isDevice()).toList();
+        Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(
+                node.id(),
+                activePairs(view, node),
+                nodes.size() > MAX_MATRIX_NODES ? null : hiddenFrom(view, node, nodes));
+        return exchange.expensive(() ->
+                exchange.page(MAX_NODES, read, nodes.stream(), node -> node.id().text(), row));
     }
 
     private List<NodeId> hiddenFrom(FabricStateView view, Node node, List<Node> nodes) {
@@ -120,7 +117,7 @@ public final class NodeConnectivityResource {
                 .toList();
     }
 
-    private void probe(RestExchange exchange) {
+    private ProbeOutcome probe(RestExchange exchange) {
         String peerName = exchange.parseBody(ProbeRequest.class).peer();
         FabricStateView view = context.fabric().view();
         Node node = NodeResource.find(view, exchange.pathParam("id"));
@@ -131,19 +128,15 @@ public final class NodeConnectivityResource {
                 || context.presence().isOffline(node.id())
                 || context.presence().last(node.id()).isEmpty()
                 || !context.presence().hasTunnel(node.id())) {
-            exchange.sendJson(200, ProbeOutcome.NOT_RUN);
-            return;
+            return ProbeOutcome.NOT_RUN;
         }
         if (!node.id().equals(peer.id()) && !context.netmaps().areConnected(view, node.id(), peer.id())) {
             // The two have no tunnel, and the instruction would reveal the address of a hidden node.
-            exchange.sendJson(200, new ProbeOutcome(false, null));
-            return;
+            return new ProbeOutcome(false, null);
         }
-        support.respondAsync(
-                exchange,
-                probes.probe(node.id(), peer.id(), peer.addresses().get(0)),
-                200,
-                result -> result.map(value -> toResponse(view, peer, value)).orElse(ProbeOutcome.NOT_RUN));
+        return probes.probe(node.id(), peer.id(), peer.addresses().getFirst())
+                .map(result -> toResponse(view, peer, result))
+                .orElse(ProbeOutcome.NOT_RUN);
     }
 
     private static ProbeOutcome toResponse(FabricStateView view, Node peer, ProbeResult result) {
@@ -152,7 +145,7 @@ public final class NodeConnectivityResource {
                 result.reachable(), tunnel != null && tunnel.peer().equals(peer.id()) ? row(view, tunnel) : null);
     }
 
-    private void recordProbeResult(RestExchange exchange) {
+    private RestBody recordProbeResult(RestExchange exchange) {
         ProbeResult result = exchange.parseBody(ProbeResult.class);
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             if (!resultLimiter.tryAcquire(member.node().id().text())) {
@@ -160,7 +153,7 @@ public final class NodeConnectivityResource {
             }
             probes.onResult(member.node().id(), result);
         }
-        exchange.status(204);
+        return RestBody.NO_CONTENT;
     }
 
     /** An offline node's own reports are outdated, and a path through a hub does not show that its far end is alive. */

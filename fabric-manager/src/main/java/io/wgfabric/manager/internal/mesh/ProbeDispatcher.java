@@ -6,12 +6,13 @@ import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResult;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -26,11 +27,11 @@ import tools.jackson.core.JacksonException;
 final class ProbeDispatcher {
     static final int MAX_PENDING = 64;
 
-    /** Longer than a node's pings take, and shorter than a client waits for the response. */
-    private static final long TIMEOUT_SECONDS = 10;
+    /** Datagrams and lines on a watch stream can be dropped, so an instruction is repeated at this interval. */
+    private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(1);
 
-    /** Datagrams and lines on a watch stream can be dropped, so instructions are repeated. */
-    private static final Executor REPEAT_TIMER = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
+    /** These take longer than a node's pings, and less time than a client waits for the response. */
+    private static final int ATTEMPTS = 10;
 
     static final String TOPIC = "probe";
 
@@ -49,7 +50,7 @@ final class ProbeDispatcher {
 
     private final Consumer<byte[]> broadcast;
     private final BiConsumer<NodeId, ProbeInstruction> streams;
-    private final Map<Key, CompletableFuture<Optional<ProbeResult>>> pending = new ConcurrentHashMap<>();
+    private final Map<Key, BlockingQueue<ProbeResult>> pending = new ConcurrentHashMap<>();
 
     /** @param streams sends an instruction to a node if it has a watch stream to this manager */
     ProbeDispatcher(Consumer<byte[]> broadcast, BiConsumer<NodeId, ProbeInstruction> streams) {
@@ -57,25 +58,30 @@ final class ProbeDispatcher {
         this.streams = streams;
     }
 
-    /** Makes a node ping a peer. The result is empty if the node does not report in time. */
-    synchronized CompletableFuture<Optional<ProbeResult>> probe(NodeId node, NodeId peer, Address address) {
+    /** Makes a node ping a peer, and waits for the result. It is empty if the node does not report in time. */
+    Optional<ProbeResult> probe(NodeId node, NodeId peer, Address address) {
+        Key key = new Key(node, ThreadLocalRandom.current().nextLong());
+        BlockingQueue<ProbeResult> inbox = register(key);
+        try {
+            ProbeResult result = null;
+            for (int attempt = 0; attempt < ATTEMPTS && result == null; attempt++) {
+                send(new Message(node, new ProbeInstruction(key.id(), peer, address), null));
+                result = inbox.poll(REPEAT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            }
+            return Optional.ofNullable(result);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } finally {
+            pending.remove(key);
+        }
+    }
+
+    private synchronized BlockingQueue<ProbeResult> register(Key key) {
         if (pending.size() >= MAX_PENDING) {
             throw ProblemDetailsException.rateLimited("too many probes are running; retry later");
         }
-        Key key = new Key(node, ThreadLocalRandom.current().nextLong());
-        CompletableFuture<Optional<ProbeResult>> result = new CompletableFuture<>();
-        pending.put(key, result);
-        var finished = result.completeOnTimeout(Optional.empty(), TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .whenComplete((value, failure) -> pending.remove(key));
-        sendWhilePending(key, new Message(node, new ProbeInstruction(key.id(), peer, address), null));
-        return finished;
-    }
-
-    private void sendWhilePending(Key key, Message message) {
-        if (pending.containsKey(key)) {
-            send(message);
-            REPEAT_TIMER.execute(() -> sendWhilePending(key, message));
-        }
+        return pending.computeIfAbsent(key, _ -> new ArrayBlockingQueue<>(1));
     }
 
     void onResult(NodeId node, ProbeResult result) {
@@ -104,9 +110,9 @@ final class ProbeDispatcher {
             streams.accept(message.node(), instruction);
         }
         ProbeResult result = message.result();
-        var waiting = result == null ? null : pending.get(new Key(message.node(), result.id()));
-        if (waiting != null) {
-            waiting.complete(Optional.ofNullable(result));
+        var inbox = result == null ? null : pending.get(new Key(message.node(), result.id()));
+        if (result != null && inbox != null) {
+            inbox.offer(result);
         }
     }
 }

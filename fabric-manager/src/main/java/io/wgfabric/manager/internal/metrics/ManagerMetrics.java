@@ -27,12 +27,13 @@ import io.wgfabric.core.internal.command.StateReplica;
 import io.wgfabric.core.internal.identity.UserDirectory;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.manager.internal.cluster.StatusResource;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.identity.SignInExpiry;
 import io.wgfabric.manager.internal.relay.Relay;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import java.nio.charset.StandardCharsets;
@@ -314,9 +315,9 @@ public final class ManagerMetrics implements AutoCloseable {
         FunctionCounter.builder(name, context, value).description(description).register(registry);
     }
 
-    public void recordJoin(@Nullable Throwable failure, long nanos) {
+    public void recordJoin(boolean accepted, long nanos) {
         joinLatency.record(nanos, TimeUnit.NANOSECONDS);
-        (failure == null ? acceptedJoins : rejectedJoins).increment();
+        (accepted ? acceptedJoins : rejectedJoins).increment();
     }
 
     public void registerHandshakeCounter(String outcome, LongAdder count) {
@@ -374,10 +375,10 @@ public final class ManagerMetrics implements AutoCloseable {
                 MetricsHistory.totals(registry));
     }
 
-    private void serveHistory(RestExchange exchange) {
+    private MetricsHistoryInfo serveHistory(RestExchange exchange) {
         long minutes = exchange.numberParam("minutes", 60, 1, MetricsHistory.RETENTION.toMinutes());
         recordSample();
-        exchange.sendJson(200, history.latest(Duration.ofMinutes(minutes)));
+        return history.latest(Duration.ofMinutes(minutes));
     }
 
     String scrape() {
@@ -398,7 +399,8 @@ public final class ManagerMetrics implements AutoCloseable {
         registry.close();
     }
 
-    private void serveMetrics(RestExchange exchange) {
-        exchange.sendBytes("text/plain; version=0.0.4; charset=utf-8", scrape().getBytes(StandardCharsets.UTF_8));
+    private RestBody serveMetrics(RestExchange exchange) {
+        return new RestBody.Content(
+                "text/plain; version=0.0.4; charset=utf-8", scrape().getBytes(StandardCharsets.UTF_8));
     }
 }

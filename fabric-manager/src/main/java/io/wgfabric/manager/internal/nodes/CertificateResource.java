@@ -7,7 +7,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.nodes.CertificateIssuer;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
@@ -39,14 +39,14 @@ public final class CertificateResource {
                 .withoutIdempotencyKey());
     }
 
-    private void renew(RestExchange exchange) {
+    private CertificateResponse renew(RestExchange exchange) {
         CertificateRequest request = exchange.parseBody(CertificateRequest.class);
         X509Certificate[] chain = exchange.request().certificates();
         if (chain == null) {
             throw new IllegalStateException("cannot renew the certificate: the request has no TLS client certificate");
         }
         exchange.noStore();
-        exchange.sendJson(200, issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest()));
+        return issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest());
     }
 
     private static Node node(RestExchange exchange) {

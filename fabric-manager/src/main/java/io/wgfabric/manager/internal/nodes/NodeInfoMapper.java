@@ -18,7 +18,7 @@ import io.wgfabric.api.nodes.TagGrant;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
 import io.wgfabric.core.internal.state.EntityTags;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

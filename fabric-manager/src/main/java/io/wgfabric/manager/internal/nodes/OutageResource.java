@@ -8,12 +8,12 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.nodes.NodeApi.Outage;
 import io.wgfabric.client.internal.nodes.NodeMessages.OutageList;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,11 +23,9 @@ public final class OutageResource {
     /** The most nodes in one preview, whose IDs must fit in a request line. */
     private static final int MAX_NODES = 200;
 
-    private final AsyncRestResponder support;
     private final NodePresenceTracker presence;
 
-    public OutageResource(AsyncRestResponder support, NodePresenceTracker presence) {
-        this.support = support;
+    public OutageResource(NodePresenceTracker presence) {
         this.presence = presence;
     }
 
@@ -50,17 +48,17 @@ public final class OutageResource {
                         .returns(OutageList.class));
     }
 
-    private void listAfterRename(RestExchange exchange) {
-        String node = exchange.pathParam("id");
-        support.respondToRead(
-                exchange,
-                read -> new OutageList(OutageDetector.afterRename(read.view(), NodeResource.find(read.view(), node))));
+    private OutageList listAfterRename(RestExchange exchange) {
+        FabricStateView view = exchange.read().view();
+        Node node = NodeResource.find(view, exchange.pathParam("id"));
+        return new OutageList(OutageDetector.afterRename(view, node));
     }
 
-    private void list(RestExchange exchange) {
+    private OutageList list(RestExchange exchange) {
         String without = exchange.queryParam("without");
         List<NodeId> ids = without == null ? List.of() : validated(() -> parseIds(without));
-        support.respondToRead(exchange, read -> new OutageList(detect(read.view(), ids)));
+        FabricStateView view = exchange.read().view();
+        return exchange.expensive(() -> new OutageList(detect(view, ids)));
     }
 
     private static List<NodeId> parseIds(String text) {

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.internal.oidc;
 
 import io.wgfabric.client.internal.identity.OperatorCredentialFile;
-import io.wgfabric.manager.internal.identity.SignInMessages.DeviceSignIn;
-import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenRequest;
-import io.wgfabric.manager.internal.identity.SignInMessages.UserTokenResponse;
+import io.wgfabric.manager.internal.oidc.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenRequest;
+import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenResponse;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.io.IOException;

@@ -33,18 +33,19 @@ import io.wgfabric.api.policy.PolicyStatus;
 import io.wgfabric.api.policy.PolicyStatus.UnfilteredNode;
 import io.wgfabric.client.internal.policy.PolicyMessages.PolicyVersionsResponse;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.policy.PolicyEvaluator;
-import io.wgfabric.core.internal.policy.PolicyStore;
 import io.wgfabric.core.internal.state.EntityTags;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.ipam.IpAddressResource;
 import io.wgfabric.manager.internal.nodes.NodeResource;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
@@ -54,7 +55,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -70,11 +70,9 @@ public final class AccessPolicyResource {
     private static final int MAX_LISTED_NODES = 20;
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public AccessPolicyResource(RestApiDependencies context, AsyncRestResponder support) {
+    public AccessPolicyResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -145,27 +143,26 @@ public final class AccessPolicyResource {
                 .flatMap(last -> Optional.ofNullable(last.heartbeat().filterError()));
     }
 
-    private void show(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.view();
-            List<PolicyVersion> versions = versions(view);
-            String etag = EntityTags.ofPolicy(versions);
-            exchange.setEntityTag(etag);
-            if (versions.isEmpty()) {
-                return new PolicyStatus(null, null, null, null, null, List.of(), etag, read.staleFlag());
-            }
-            PolicyVersion latest = versions.get(versions.size() - 1);
-            List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
-            return new PolicyStatus(
-                    latest.number(),
-                    latest.since(),
-                    view.displayName(latest.by()),
-                    latest.policy(),
-                    latest.text(),
-                    unfiltered,
-                    etag,
-                    read.staleFlag());
-        });
+    private PolicyStatus show(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        FabricStateView view = read.view();
+        List<PolicyVersion> versions = versions(view);
+        String etag = EntityTags.ofPolicy(versions);
+        exchange.setEntityTag(etag);
+        if (versions.isEmpty()) {
+            return new PolicyStatus(null, null, null, null, null, List.of(), etag, read.staleFlag());
+        }
+        PolicyVersion latest = versions.get(versions.size() - 1);
+        List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
+        return new PolicyStatus(
+                latest.number(),
+                latest.since(),
+                view.displayName(latest.by()),
+                latest.policy(),
+                latest.text(),
+                unfiltered,
+                etag,
+                read.staleFlag());
     }
 
     private List<UnfilteredNode> unfilteredNodes(FabricStateView view) {
@@ -175,22 +172,19 @@ public final class AccessPolicyResource {
     }
 
     /** Reveals only nodes that a rule connects with the requester, so a tenant learns nothing about another. */
-    private void showCaller(RestExchange exchange) {
+    private CallerResponse showCaller(RestExchange exchange) {
         Address address = IpAddressResource.pathAddress(exchange);
         Node requester = ((ApiCallerIdentity.Member) exchange.caller()).node();
-        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
-            FabricStateView view = read.view();
-            return view.node(address)
-                    .filter(node ->
-                            node.isActive() && (mayConnect(view, node, requester) || mayConnect(view, requester, node)))
-                    .map(node -> new CallerResponse(
-                            view.revision(),
-                            new CallerResponse.CallingNode(
-                                    node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.labels())),
-                            Duration.between(node.joined(), context.fabric().time())
-                                    .toMillis()))
-                    .orElseGet(() -> new CallerResponse(view.revision(), null, 0));
-        });
+        FabricStateView view = exchange.readForCaller().view();
+        return view.node(address)
+                .filter(node ->
+                        node.isActive() && (mayConnect(view, node, requester) || mayConnect(view, requester, node)))
+                .map(node -> new CallerResponse(
+                        view.revision(),
+                        new CallerResponse.CallingNode(
+                                node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.labels())),
+                        Duration.between(node.joined(), context.fabric().time()).toMillis()))
+                .orElseGet(() -> new CallerResponse(view.revision(), null, 0));
     }
 
     private static boolean mayConnect(FabricStateView view, Node from, Node to) {
@@ -201,16 +195,13 @@ public final class AccessPolicyResource {
                         .anyMatch(rule -> source.mayReach(destination, rule));
     }
 
-    private void showNodeAccess(RestExchange exchange) {
-        String idOrName = exchange.pathParam("id");
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.view();
-            Node node = NodeResource.find(view, idOrName);
-            return new NodeAccess(
-                    activePolicy(view).isPresent(),
-                    ruleAccess(view, node, /* inbound= */ true),
-                    ruleAccess(view, node, /* inbound= */ false));
-        });
+    private NodeAccess showNodeAccess(RestExchange exchange) {
+        FabricStateView view = exchange.read().view();
+        Node node = NodeResource.find(view, exchange.pathParam("id"));
+        return exchange.expensive(() -> new NodeAccess(
+                activePolicy(view).isPresent(),
+                ruleAccess(view, node, /* inbound= */ true),
+                ruleAccess(view, node, /* inbound= */ false)));
     }
 
     private static List<RuleAccess> ruleAccess(FabricStateView view, Node node, boolean inbound) {
@@ -253,12 +244,11 @@ public final class AccessPolicyResource {
                 .toList();
     }
 
-    private void listVersions(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> new PolicyVersionsResponse(versions(read.view()).stream()
-                        .map(version -> versionInfo(read.view(), version))
-                        .toList()));
+    private PolicyVersionsResponse listVersions(RestExchange exchange) {
+        FabricStateView view = exchange.read().view();
+        return new PolicyVersionsResponse(versions(view).stream()
+                .map(version -> versionInfo(view, version))
+                .toList());
     }
 
     private static PolicyVersionInfo versionInfo(FabricStateView view, PolicyVersion version) {
@@ -268,11 +258,12 @@ public final class AccessPolicyResource {
                 version.number(), version.since(), view.displayName(version.by()), rules, policy, version.text());
     }
 
-    private void test(RestExchange exchange) {
+    private PolicyImpact test(RestExchange exchange) {
         PolicyFile file = parsePolicy(exchange);
         Command command = toCommand(file, exchange);
-        support.respondToRead(exchange, read -> {
-            PolicyImpact impact = impact(file, activePolicy(read.view()).orElse(null), read.view());
+        FabricStateView view = exchange.read().view();
+        return exchange.expensive(() -> {
+            PolicyImpact impact = impact(file, activePolicy(view).orElse(null), view);
             if (impact.failures().isEmpty()) {
                 // The caller is not the actor, because a viewer may test a policy that only an admin can set.
                 var unused = context.fabric().preview(List.of(Map.entry(Actor.system("dry-run"), command)));
@@ -307,41 +298,54 @@ public final class AccessPolicyResource {
                 change == null ? null : change.newlyAllowed());
     }
 
-    private void set(RestExchange exchange) {
+    private PolicyImpact set(RestExchange exchange) {
         PolicyFile file = parsePolicy(exchange);
         SetPolicy command = toCommand(file, exchange);
-        respondWithImpact(
-                exchange,
-                file.policy(),
-                PolicyStore.testAndSubmit(
-                        context.fabric(), exchange.actor(), exchange.requestId(), command, file::locate));
+        file.policy().inputError().ifPresent(error -> {
+            throw invalid(error.toString());
+        });
+        List<String> failures = context.fabric().compute(() -> failedTests(file));
+        if (!failures.isEmpty()) {
+            throw invalid("access policy failed its tests and was not applied: " + String.join("; ", failures));
+        }
+        return impactOf(exchange.call().submit(command), file.policy());
     }
 
-    private void remove(RestExchange exchange) {
-        respondWithImpact(
-                exchange,
-                ALLOW_ALL,
-                context.api().policy().remove(exchange.actor(), exchange.requestId(), exchange.ifMatch()));
+    private List<String> failedTests(PolicyFile file) {
+        FabricStateView view = context.fabric().view();
+        return PolicyEvaluator.of(file.policy(), view)
+                .runTests(activePolicy(view).orElse(null))
+                .failures()
+                .stream()
+                .map(file::locate)
+                .toList();
+    }
+
+    private PolicyImpact remove(RestExchange exchange) {
+        return impactOf(exchange.call().submit(new SetPolicy(null, exchange.ifMatch(), null)), ALLOW_ALL);
     }
 
     /**
-     * Replaces the access policy and responds with the impact of the change. A retry gets the original response,
-     * because it is compared with the version before the one that the command created.
+     * Returns the impact of a new access policy. A retry gets the original response, because the policy is compared with
+     * the version before the one that the command created.
      */
-    private void respondWithImpact(RestExchange exchange, AccessPolicy policy, CompletionStage<Integer> stored) {
-        support.respondAsync(exchange, stored, 200, number -> {
-            FabricStateView view = context.fabric().view();
-            AccessPolicy previous = versions(view).stream()
-                    .filter(version -> version.number() == number - 1)
-                    .findFirst()
-                    .map(PolicyVersion::policy)
-                    .map(view.cluster().orElseThrow()::resolveServices)
-                    .orElse(null);
-            return impact(PolicyFile.of(policy), previous, view);
-        });
+    private PolicyImpact impactOf(CommandOutcome.Accepted outcome, AccessPolicy policy) {
+        int number = outcome.events().stream()
+                .filter(Event.PolicySet.class::isInstance)
+                .map(event -> ((Event.PolicySet) event).number())
+                .findFirst()
+                .orElseThrow();
+        FabricStateView view = context.fabric().view();
+        AccessPolicy previous = versions(view).stream()
+                .filter(version -> version.number() == number - 1)
+                .findFirst()
+                .map(PolicyVersion::policy)
+                .map(view.cluster().orElseThrow()::resolveServices)
+                .orElse(null);
+        return context.fabric().compute(() -> impact(PolicyFile.of(policy), previous, view));
     }
 
-    private void explain(RestExchange exchange) {
+    private PolicyExplanation explain(RestExchange exchange) {
         String from = requiredParam(exchange, "from");
         String to = requiredParam(exchange, "to");
         PortRange ports;
@@ -350,8 +354,8 @@ public final class AccessPolicyResource {
         } catch (IllegalArgumentException e) {
             throw invalid("invalid query parameter 'port': " + e.getMessage());
         }
-        support.respondToRead(
-                exchange, read -> new ConnectionExplainer(read.view(), context.presence()).explain(from, to, ports));
+        FabricStateView view = exchange.read().view();
+        return exchange.expensive(() -> new ConnectionExplainer(view, context.presence()).explain(from, to, ports));
     }
 
     private static String requiredParam(RestExchange exchange, String name) {

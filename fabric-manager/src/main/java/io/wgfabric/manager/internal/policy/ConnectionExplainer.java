@@ -6,6 +6,7 @@ import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.devices.GatewaySettings;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -21,7 +22,6 @@ import io.wgfabric.api.policy.PolicySelector.Kind;
 import io.wgfabric.core.internal.nodes.NodeResolver;
 import io.wgfabric.core.internal.nodes.NodeResolver.Selection;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.core.internal.replica.RequestExecutor;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.access.ClusterServices;
@@ -231,7 +231,7 @@ public final class ConnectionExplainer {
     }
 
     private static RuntimeException notFound(String message) {
-        return RequestExecutor.rejection(ProblemType.NODE_UNKNOWN, message);
+        return new CommandRejectedException(ProblemType.NODE_UNKNOWN, message);
     }
 
     private PolicyExplanation explain(Connection connection, PortRange ports) {

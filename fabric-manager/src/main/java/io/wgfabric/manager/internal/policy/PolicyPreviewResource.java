@@ -21,7 +21,6 @@ import io.wgfabric.core.internal.policy.PolicyEvaluator;
 import io.wgfabric.manager.internal.flows.FlowStore;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.nio.charset.StandardCharsets;
@@ -34,11 +33,9 @@ import java.util.Set;
 /** The REST endpoint that finds the recorded connections that a policy would deny. */
 public final class PolicyPreviewResource {
     private final FlowStore flows;
-    private final AsyncRestResponder support;
 
-    public PolicyPreviewResource(FlowStore flows, AsyncRestResponder support) {
+    public PolicyPreviewResource(FlowStore flows) {
         this.flows = flows;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -50,21 +47,19 @@ public final class PolicyPreviewResource {
                 .withoutIdempotencyKey());
     }
 
-    private void preview(RestExchange exchange) {
+    private FlowResult preview(RestExchange exchange) {
         PolicyPreviewRequest request = exchange.parseBody(PolicyPreviewRequest.class);
         Optional<AccessPolicy> proposed = Optional.ofNullable(request.text())
                 .map(text -> validated(() -> PolicyFile.parse(text.getBytes(StandardCharsets.UTF_8), "policy")))
                 .map(PolicyFile::policy);
         Map<String, Set<String>> tags = Objects.requireNonNullElse(request.tags(), Map.of());
-        support.respondAsync(exchange, support.readLatest().thenCompose(read -> {
-            exchange.markStale(read.stale());
-            FlowStore.Filter denied = proposed.or(() -> read.view().cluster().flatMap(Cluster::accessPolicy))
-                    .map(policy -> read.view().cluster().orElseThrow().resolveServices(policy))
-                    .<FlowStore.Filter>map(
-                            policy -> new DeniedFlowFilter(new PolicyEvaluator(policy, List.of()), read.view(), tags))
-                    .orElse((source, destination, port) -> false);
-            return flows.query(FlowQuery.ALL.withAllowed(true), denied);
-        }));
+        FabricStateView view = exchange.read().view();
+        FlowStore.Filter denied = proposed.or(() -> view.cluster().flatMap(Cluster::accessPolicy))
+                .map(policy -> view.cluster().orElseThrow().resolveServices(policy))
+                .<FlowStore.Filter>map(
+                        policy -> new DeniedFlowFilter(new PolicyEvaluator(policy, List.of()), view, tags))
+                .orElse((source, destination, port) -> false);
+        return flows.query(FlowQuery.ALL.withAllowed(true), denied);
     }
 
     /** Selects the flows that no rule would allow if they happened again. */

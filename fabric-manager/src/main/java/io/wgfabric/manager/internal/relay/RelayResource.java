@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.relay;
 
+import static io.wgfabric.core.internal.replica.Futures.await;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
@@ -10,6 +11,7 @@ import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.wire.RelayKeyResponse;
@@ -45,25 +47,23 @@ public final class RelayResource {
                         .withoutIdempotencyKey());
     }
 
-    private void key(RestExchange exchange) {
-        exchange.noStore().sendJson(200, new RelayKeyResponse(keys.keyOf(caller(exchange))));
+    private RelayKeyResponse key(RestExchange exchange) {
+        exchange.noStore();
+        return new RelayKeyResponse(keys.keyOf(caller(exchange)));
     }
 
-    private void receive(RestExchange exchange) {
-        exchange.header("Content-Type", ApiRoute.BINARY).noStore();
-        if (exchange.request().method().equals(ApiRoute.GET)) {
-            NodeId node = caller(exchange);
-            exchange.request().connection().disableTimeout();
-            exchange.stream(output -> relay.attach(node, output));
-        }
+    private RestBody receive(RestExchange exchange) {
+        NodeId node = caller(exchange);
+        return new RestBody.Streaming(ApiRoute.BINARY, output -> relay.attach(node, output));
     }
 
-    private void send(RestExchange exchange) {
+    private RestBody send(RestExchange exchange) {
         RestRequest.BodyStream body = Objects.requireNonNull(
                 exchange.request().bodyStream(),
                 "the HTTP server must stream this body; see RestRequest.hasStreamedBody");
         exchange.request().connection().disableTimeout();
-        exchange.status(204).completeAfter(relay.forward(caller(exchange), body));
+        await(relay.forward(caller(exchange), body));
+        return RestBody.NO_CONTENT;
     }
 
     private static NodeId caller(RestExchange exchange) {

@@ -8,6 +8,7 @@ import io.wgfabric.client.internal.RestFabric;
 import io.wgfabric.client.internal.rest.Transport;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;

@@ -7,10 +7,12 @@ import io.wgfabric.manager.internal.configs.ConfigResource;
 import io.wgfabric.manager.internal.configs.NetmapStreamResource;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.configs.RolloutResource;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.devices.DeviceResource;
 import io.wgfabric.manager.internal.dns.DnsResource;
 import io.wgfabric.manager.internal.flows.FlowResource;
 import io.wgfabric.manager.internal.identity.AccountResource;
+import io.wgfabric.manager.internal.identity.AuthFilter;
 import io.wgfabric.manager.internal.identity.IdentityProviderResource;
 import io.wgfabric.manager.internal.identity.JoinRuleResource;
 import io.wgfabric.manager.internal.identity.OidcAuthenticator;
@@ -24,15 +26,17 @@ import io.wgfabric.manager.internal.mesh.MeshSettingsResource;
 import io.wgfabric.manager.internal.mesh.NodeConnectivityResource;
 import io.wgfabric.manager.internal.metrics.ManagerMetrics;
 import io.wgfabric.manager.internal.nodes.CertificateResource;
+import io.wgfabric.manager.internal.nodes.NodeAgentResource;
 import io.wgfabric.manager.internal.nodes.NodeJoinResource;
+import io.wgfabric.manager.internal.nodes.NodeRemovalResource;
 import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.nodes.NodeUpdater;
 import io.wgfabric.manager.internal.nodes.OutageResource;
 import io.wgfabric.manager.internal.policy.AccessPolicyResource;
 import io.wgfabric.manager.internal.policy.PolicyPreviewResource;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.relay.RelayResource;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
 import io.wgfabric.manager.internal.routes.SubnetRouteResource;
 import io.wgfabric.manager.internal.services.ServiceResource;
@@ -58,41 +62,41 @@ final class RestRouteTable {
             ManagerMetrics metrics,
             NetmapUpdateSender broadcaster,
             Relay relay) {
-        AsyncRestResponder support = new AsyncRestResponder(context.fabric());
-        NodeResource nodes = new NodeResource(context, support);
-        RolloutResource rollout = new RolloutResource(context, support);
+        NodeUpdater nodes = new NodeUpdater(context);
+        RolloutResource rollout = new RolloutResource(context);
         return Stream.of(
-                        new JoinTokenResource(context, support).routes(),
-                        new IpAddressResource(context, support).routes(),
-                        new NetmapStreamResource(broadcaster, metrics).routes(),
-                        new ConfigResource(context, support).routes(),
+                        new JoinTokenResource(context).routes(),
+                        new IpAddressResource(context).routes(),
+                        new NetmapStreamResource(broadcaster, metrics::recordFanOut).routes(),
+                        new ConfigResource(context).routes(),
                         rollout.routes(),
-                        new NodeJoinResource(context, support, auth, metrics).routes(),
-                        nodes.routes(),
+                        new NodeJoinResource(context, auth, metrics::recordJoin).routes(),
+                        new NodeResource(context, nodes).routes(),
+                        new NodeRemovalResource(context, nodes).routes(),
+                        new NodeAgentResource(context, nodes).routes(),
                         new CertificateResource(context).routes(),
-                        new OutageResource(support, context.presence()).routes(),
-                        new AccessPolicyResource(context, support).routes(),
-                        new PolicyPreviewResource(context.flows(), support).routes(),
-                        new TenantResource(context, support).routes(),
-                        new DnsResource(support).routes(),
-                        new ServiceResource(context.api().services(), support, rollout::isAppliedByPeersOf).routes(),
-                        new SubnetRouteResource(nodes, context.api().nodes(), support).routes(),
-                        new MeshSettingsResource(context, support).routes(),
-                        new NodeConnectivityResource(context, support, broadcaster).routes(),
+                        new OutageResource(context.presence()).routes(),
+                        new AccessPolicyResource(context).routes(),
+                        new PolicyPreviewResource(context.flows()).routes(),
+                        new TenantResource(context).routes(),
+                        new DnsResource(context.fabric()).routes(),
+                        new ServiceResource(context.fabric(), rollout::isAppliedByPeersOf).routes(),
+                        new SubnetRouteResource(nodes).routes(),
+                        new MeshSettingsResource(context).routes(),
+                        new NodeConnectivityResource(context, broadcaster).routes(),
                         new RelayResource(relay, context.relayKeys()).routes(),
-                        new DeviceResource(context, support).routes(),
-                        new UserResource(context.api().users(), support, context.fabric()::time).routes(),
-                        new OperatorCredentialResource(context, support).routes(),
-                        new IdentityProviderResource(support, auth, oidc, () -> URI.create(context.webUiUrl()))
-                                .routes(),
+                        new DeviceResource(context).routes(),
+                        new UserResource(context.fabric()).routes(),
+                        new OperatorCredentialResource(context).routes(),
+                        new IdentityProviderResource(auth, oidc, () -> URI.create(context.webUiUrl())).routes(),
                         new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
-                        new AccountResource(context, support, oidc).routes(),
-                        new WebUiSessionResource(context, support, auth, sessions, oidc).routes(),
-                        new SigningKeyResource(context, support).routes(),
-                        new AuditResource(support).routes(),
-                        new FlowResource(context.flows(), support).routes(),
-                        new StatusResource(context, support).routes(),
-                        new BackupResource(context, support, auth).routes(),
+                        new AccountResource(context, oidc).routes(),
+                        new WebUiSessionResource(context, auth, sessions, oidc).routes(),
+                        new SigningKeyResource(context).routes(),
+                        new AuditResource().routes(),
+                        new FlowResource(context.flows()).routes(),
+                        new StatusResource(context).routes(),
+                        new BackupResource(context, auth).routes(),
                         metrics.routes(),
                         new OpenApiDocument().routes())
                 .flatMap(List::stream)

@@ -6,10 +6,11 @@ import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.configs.ConfigResource;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
+import io.wgfabric.manager.internal.identity.AuthFilter;
 import io.wgfabric.manager.internal.identity.OidcAuthenticator;
-import io.wgfabric.manager.internal.identity.UserErrorReporter;
-import io.wgfabric.manager.internal.identity.UserMessages;
 import io.wgfabric.manager.internal.identity.UserRecheckController;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.manager.internal.metrics.ManagerMetrics;
@@ -18,9 +19,13 @@ import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.ReadLimiter;
 import io.wgfabric.manager.internal.rest.routing.RequestRouter;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.manager.internal.rest.routing.UserErrorReporter;
+import io.wgfabric.manager.internal.rest.routing.UserMessages;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
+import io.wgfabric.manager.internal.ui.WebUiAssets;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
@@ -41,14 +46,16 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A manager's REST API, independent of the HTTP server. It routes each request, authorizes the caller and produces the
- * response. Thread-safe.
+ * response, on a virtual thread for each request. Thread-safe.
  */
 public final class RestService implements RequestHandler, AutoCloseable {
     /** The headers that make a browser treat a response as plain data if it is ever tricked into displaying it. */
@@ -74,6 +81,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
             .withZone(ZoneOffset.UTC);
 
+    private static final ThreadFactory HANDLER_THREADS =
+            Thread.ofVirtual().name("fabric-request").factory();
+
     private static final Logger LOGGER = System.getLogger(RestService.class.getName());
 
     private final RestApiDependencies context;
@@ -86,6 +96,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final List<ApiRoute> apiRoutes;
     private final RequestRouter router;
     private final UserErrorReporter userErrors = new UserErrorReporter();
+    private final ReadLimiter reads = new ReadLimiter();
 
     /** Creates the REST service. It subscribes to cluster state changes until it is closed. */
     public RestService(RestApiDependencies context) {
@@ -146,26 +157,33 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     @Override
     public CompletionStage<RestResponse> handle(RestRequest request) {
-        return handle(request, null);
+        return onVirtualThread(() -> respond(request, null));
     }
 
     /** Handles a request of the application that embeds this manager, which needs no credential. */
     CompletionStage<RestResponse> handleAs(Actor application, RestRequest request) {
-        return handle(request, new ApiCallerIdentity.Application(application));
+        return onVirtualThread(() -> respond(request, new ApiCallerIdentity.Application(application)));
     }
 
-    private CompletionStage<RestResponse> handle(RestRequest request, @Nullable ApiCallerIdentity knownCaller) {
+    /** Runs a blocking handler for an HTTP server, which must not wait for it. */
+    public static CompletionStage<RestResponse> onVirtualThread(Supplier<RestResponse> handler) {
+        return CompletableFuture.supplyAsync(
+                handler, task -> HANDLER_THREADS.newThread(task).start());
+    }
+
+    /** Handles a request on the calling thread. Blocks. */
+    RestResponse respond(RestRequest request, @Nullable ApiCallerIdentity knownCaller) {
         Map<String, String> headers = new LinkedHashMap<>(SECURITY_HEADERS);
         // Clients compare their clocks with the one used to validate certificates and tokens.
         headers.put("Date", HTTP_DATE.format(context.clock().instant()));
-        return CompletableFuture.completedFuture(request)
-                .thenCompose(received ->
-                        route(knownCaller == null ? withActualClient(received) : received, knownCaller, headers))
-                .exceptionally(failure -> reject(request, failure))
-                .thenApply(response -> {
-                    headers.putAll(response.headers());
-                    return new RestResponse(response.status(), headers, response.body(), response.stream());
-                });
+        RestResponse response;
+        try {
+            response = route(knownCaller == null ? withActualClient(request) : request, knownCaller, headers);
+        } catch (RuntimeException e) {
+            response = reject(request, e);
+        }
+        headers.putAll(response.headers());
+        return new RestResponse(response.status(), headers, response.body(), response.stream());
     }
 
     /**
@@ -190,7 +208,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 request.bodyStream());
     }
 
-    private CompletionStage<RestResponse> route(
+    private RestResponse route(
             RestRequest request, @Nullable ApiCallerIdentity knownCaller, Map<String, String> headers) {
         if (request.body().length > MAX_BODY_BYTES) {
             throw new ProblemDetailsException(ProblemDetails.ofHttp(413));
@@ -204,36 +222,33 @@ public final class RestService implements RequestHandler, AutoCloseable {
             throw new ProblemDetailsException(ProblemDetails.ofHttp(allowed.isEmpty() ? 404 : 405));
         }
         long startNanos = System.nanoTime();
-        String authorization = request.headers().apply("Authorization");
-        String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
-
-        boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
-        return CompletableFuture.completedFuture(request.certificates())
-                .thenApply(chain -> knownCaller != null
-                        ? knownCaller
-                        : auth.authenticate(chain, authorization, session, request.remoteAddress(), exempt))
-                .thenCompose(caller -> dispatch(request, match, caller, session, headers))
-                .exceptionally(failure -> UserMessages.isForUsers(match.route())
-                        ? rejectUser(request, match.route(), failure)
-                        : reject(request, failure))
-                .thenApply(response -> {
-                    if (response.stream() == null && request.bodyStream() == null) {
-                        long nanos = System.nanoTime() - startNanos;
-                        metrics.recordRequest(request.method(), match.route().path(), response.status(), nanos);
-                    }
-                    return response;
-                });
+        ApiRoute route = match.route();
+        RestResponse response;
+        try {
+            response = dispatch(request, match, knownCaller, headers);
+        } catch (RuntimeException | Error e) {
+            response = UserMessages.isForUsers(route) ? rejectUser(request, route, e) : reject(request, e);
+        }
+        if (response.stream() == null && request.bodyStream() == null) {
+            metrics.recordRequest(request.method(), route.path(), response.status(), System.nanoTime() - startNanos);
+        }
+        return response;
     }
 
-    private CompletionStage<RestResponse> dispatch(
+    private RestResponse dispatch(
             RestRequest request,
             RequestRouter.RouteMatch match,
-            ApiCallerIdentity caller,
-            @Nullable String session,
+            @Nullable ApiCallerIdentity knownCaller,
             Map<String, String> headers) {
         ApiRoute route = match.route();
-        RestExchange exchange =
-                new RestExchange(request, context.proxies().publicUrl(), match.parameters(), caller, headers);
+        String authorization = request.headers().apply("Authorization");
+        String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
+        boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(route.path());
+        ApiCallerIdentity caller = knownCaller != null
+                ? knownCaller
+                : auth.authenticate(request.certificates(), authorization, session, request.remoteAddress(), exempt);
+        var exchange = new RestExchange(
+                request, context.proxies().publicUrl(), match.parameters(), caller, headers, context.fabric(), reads);
         if (session != null && caller instanceof ApiCallerIdentity.ApiUser) {
             auth.requireSameOrigin(exchange, caller, route.name());
         }
@@ -249,11 +264,13 @@ public final class RestService implements RequestHandler, AutoCloseable {
                     .record(user.operator().id(), context.fabric().time());
         }
         String callerId = caller.id();
-        if (callerId != null) {
-            request.connection().markAuthenticated(callerId);
+        if (callerId == null) {
+            return exchange.respond(route);
         }
-        route.handler().accept(exchange);
-        return exchange.response();
+        request.connection().markAuthenticated(callerId);
+        // A long poll mostly waits, and must not keep its caller's other reads waiting too.
+        boolean isRead = route.method().equals(ApiRoute.GET) && !route.path().equals(ConfigResource.LONG_POLL_PATH);
+        return isRead ? reads.inTurn(callerId, () -> exchange.respond(route)) : exchange.respond(route);
     }
 
     private RestResponse rejectUser(RestRequest request, ApiRoute route, Throwable failure) {
@@ -310,7 +327,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         broadcaster.close();
         relay.close();
         userRechecks.close();
-        oidc.close();
+        reads.close();
         metrics.close();
     }
 }

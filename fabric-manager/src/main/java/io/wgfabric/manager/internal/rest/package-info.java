@@ -1,4 +1,4 @@
-/** The manager's REST API: authentication, the route table and netmap update streams. */
+/** Assembles the REST API from the routes of all features. No feature depends on this package. */
 @NullMarked
 package io.wgfabric.manager.internal.rest;
 

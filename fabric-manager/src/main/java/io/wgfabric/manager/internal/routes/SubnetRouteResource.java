@@ -14,13 +14,15 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.api.routes.RouteApi.TagRoutes;
 import io.wgfabric.client.internal.nodes.NodeMessages.SetHubRequest;
-import io.wgfabric.core.internal.nodes.NodeService;
 import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.routes.RouteCommands.SetTagRoutes;
-import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.nodes.NodeUpdater;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.util.List;
@@ -28,13 +30,9 @@ import java.util.Map;
 
 /** REST endpoints for the traffic that a node forwards: subnet routes, and the role of a hub. */
 public final class SubnetRouteResource {
-    private final NodeResource nodeResource;
-    private final NodeService nodes;
-    private final AsyncRestResponder support;
+    private final NodeUpdater nodes;
 
-    public SubnetRouteResource(NodeResource nodeResource, NodeService nodes, AsyncRestResponder support) {
-        this.support = support;
-        this.nodeResource = nodeResource;
+    public SubnetRouteResource(NodeUpdater nodes) {
         this.nodes = nodes;
     }
 
@@ -75,40 +73,38 @@ public final class SubnetRouteResource {
                         .returns(TagRoutes.class));
     }
 
-    private void listTagRoutes(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> exchange.page(
-                        read,
-                        read.view().cluster().stream().flatMap(cluster -> cluster.tagRoutes().entrySet().stream()),
-                        Map.Entry::getKey,
-                        entry -> new TagRoutes(entry.getKey(), entry.getValue())));
+    private Page<TagRoutes> listTagRoutes(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        return exchange.page(
+                read,
+                read.view().cluster().stream().flatMap(cluster -> cluster.tagRoutes().entrySet().stream()),
+                Map.Entry::getKey,
+                entry -> new TagRoutes(entry.getKey(), entry.getValue()));
     }
 
-    private void setTagRoutes(RestExchange exchange) {
+    private TagRoutes setTagRoutes(RestExchange exchange) {
         TagRoutes body = exchange.parseBody(TagRoutes.class);
-        support.respondToCommand(exchange, new SetTagRoutes(body.tag(), body.routes()), 200, view -> body);
+        exchange.call().submit(new SetTagRoutes(body.tag(), body.routes()));
+        return body;
     }
 
-    private void setHub(RestExchange exchange) {
+    private NodeInfo setHub(RestExchange exchange) {
         SetHubRequest body = exchange.parseBody(SetHubRequest.class);
-        nodeResource.change(exchange, (actor, request, node) -> nodes.setHub(actor, request, node, body.hub()));
+        return nodes.update(exchange, node -> new SetHub(node, body.hub()));
     }
 
-    private void advertiseRoutes(RestExchange exchange) {
+    private NodeInfo advertiseRoutes(RestExchange exchange) {
         SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
-        nodeResource.update(
+        return nodes.updateOwn(
                 exchange,
                 node -> node.routing().advertised().equals(body.routes()),
                 node -> new AdvertiseRoutes(node, body.routes()));
     }
 
-    private void approveRoutes(RestExchange exchange) {
+    private NodeInfo approveRoutes(RestExchange exchange) {
         SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
         boolean sameSite = exchange.booleanParam("same-site");
         String ifMatch = exchange.ifMatch();
-        nodeResource.change(
-                exchange,
-                (actor, request, node) -> nodes.approveRoutes(actor, request, node, body.routes(), sameSite, ifMatch));
+        return nodes.update(exchange, node -> new ApproveRoutes(node, body.routes(), sameSite, ifMatch));
     }
 }

@@ -13,11 +13,11 @@ import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.replica.Call;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -39,8 +39,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
@@ -185,36 +183,32 @@ public final class ClusterDiscovery {
     }
 
     /** Tells another manager that this manager has no cluster yet. */
-    public CompletionStage<RestResponse> handle(byte[] body, List<String> members) {
-        return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
+    public RestResponse handle(byte[] body, List<String> members) {
+        return respond(body, _ -> new DiscoveryResponse(members, null, null));
     }
 
-    public CompletionStage<RestResponse> handle(byte[] body, RestApiDependencies context) {
-        return respond(
-                body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
+    /** Invites another manager to this manager's cluster. Blocks. */
+    public RestResponse handle(byte[] body, RestApiDependencies context) {
+        return respond(body, request -> admit(request, context.fabric().confirmedView(), context));
     }
 
-    private CompletionStage<RestResponse> respond(
-            byte[] body, Function<DiscoveryRequest, CompletionStage<DiscoveryResponse>> responder) {
+    private RestResponse respond(byte[] body, Function<DiscoveryRequest, DiscoveryResponse> responder) {
         DiscoveryRequest request;
         try {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
-            return reject("shared secret mismatch; configure the same secret on all managers");
+            String detail = "shared secret mismatch; configure the same secret on all managers";
+            return ProblemDetails.of(403, ProblemType.NOT_ALLOWED, detail).toResponse();
         }
-        return responder
-                .apply(request)
-                .thenApply(response -> new RestResponse(
-                        200, Map.of("Content-Type", "application/octet-stream"), seal(request.nonce(), response), null))
-                .exceptionally(failure -> ProblemDetails.of(failure).toResponse());
+        try {
+            byte[] sealed = seal(request.nonce(), responder.apply(request));
+            return new RestResponse(200, Map.of("Content-Type", "application/octet-stream"), sealed, null);
+        } catch (RuntimeException e) {
+            return ProblemDetails.of(e).toResponse();
+        }
     }
 
-    private static CompletionStage<RestResponse> reject(String detail) {
-        return CompletableFuture.completedFuture(
-                ProblemDetails.of(403, ProblemType.NOT_ALLOWED, detail).toResponse());
-    }
-
-    private static CompletionStage<DiscoveryResponse> admit(
+    private static DiscoveryResponse admit(
             DiscoveryRequest request, FabricStateView view, RestApiDependencies context) {
         Node existing = view.managers().stream()
                 .filter(node -> node.name().text().equals(request.name()) || hasAddress(node, request.api()))
@@ -229,25 +223,23 @@ public final class ClusterDiscovery {
             throw new CommandRejectedException(new CommandRejection(ProblemType.NAME_TAKEN, message));
         }
         if (!existing.id().equals(request.replaces())) {
-            return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));
+            return new DiscoveryResponse(null, null, existing.id());
         }
         Command removal = new RemoveNode(existing.id(), MessageCode.MANAGER_REPLACED.with());
-        return context.fabric()
-                .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
-                .thenApply(CommandOutcome::orThrow)
-                .thenCompose(removed -> issueToken(request, context));
+        context.fabric()
+                .call(ACTOR, new RequestId("succeeded:" + existing.id()))
+                .submit(removal);
+        return issueToken(request, context);
     }
 
     private static boolean hasAddress(Node manager, String api) {
         return manager.services() != null && manager.services().api().equals(api);
     }
 
-    private static CompletionStage<DiscoveryResponse> issueToken(
-            DiscoveryRequest request, RestApiDependencies context) {
-        return context.api()
-                .tokens()
-                .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(NodeRole.MGMT, TOKEN_TTL, 1))
-                .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));
+    private static DiscoveryResponse issueToken(DiscoveryRequest request, RestApiDependencies context) {
+        Call call = context.fabric().call(ACTOR, new RequestId(request.nonce()));
+        var issued = context.api().tokens().issue(call, CreateTokenRequest.of(NodeRole.MGMT, TOKEN_TTL, 1));
+        return new DiscoveryResponse(null, issued.text(), null);
     }
 
     private byte[] seal(String purpose, Object value) {

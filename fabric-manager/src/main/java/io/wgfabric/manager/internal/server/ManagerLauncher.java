@@ -13,7 +13,6 @@ import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
-import io.wgfabric.manager.internal.managers.ManagerRemovalDetector;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.internal.storage.FormatUpgrade;

@@ -5,7 +5,6 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.core.internal.managers.RaftVoterController;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.manager.internal.managers.ManagerRemovalDetector;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import java.io.IOException;
 import java.time.Duration;

@@ -16,11 +16,16 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.services.ServiceInfo;
 import io.wgfabric.client.internal.services.ServiceMessages.SetServiceRequest;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.services.ServiceCommands.RemoveService;
+import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.core.internal.services.ServiceRegistry;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.ReplicaStatus;
 import java.util.List;
@@ -31,15 +36,12 @@ public final class ServiceResource {
     private static final ApiParameter SERVICE =
             ApiParameter.path("service", NodeName.class, "Name of the service, without the domain.");
 
-    private final ServiceRegistry services;
-    private final AsyncRestResponder support;
+    private final FabricStateReplica fabric;
     private final BiPredicate<NodeId, FabricStateView> isApplied;
 
     /** @param isApplied whether a node and its peers have applied a state */
-    public ServiceResource(
-            ServiceRegistry services, AsyncRestResponder support, BiPredicate<NodeId, FabricStateView> isApplied) {
-        this.services = services;
-        this.support = support;
+    public ServiceResource(FabricStateReplica fabric, BiPredicate<NodeId, FabricStateView> isApplied) {
+        this.fabric = fabric;
         this.isApplied = isApplied;
     }
 
@@ -66,38 +68,41 @@ public final class ServiceResource {
                         .returns(ReplicaStatus.class));
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                read -> exchange.page(
-                        read,
-                        ServiceRegistry.describe(read.view()).stream(),
-                        service -> service.name().text(),
-                        service -> service));
+    private Page<ServiceInfo> list(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        return exchange.page(
+                read,
+                ServiceRegistry.describe(read.view()).stream(),
+                service -> service.name().text(),
+                service -> service);
     }
 
-    private void set(RestExchange exchange) {
+    private ServiceInfo set(RestExchange exchange) {
         String tag = exchange.parseBody(SetServiceRequest.class).tag();
-        support.respondAsync(exchange, services.set(exchange.actor(), exchange.requestId(), name(exchange), tag));
+        NodeName name = name(exchange);
+        exchange.call().submit(new SetService(name, tag));
+        return ServiceRegistry.describe(fabric.view()).stream()
+                .filter(service -> service.name().equals(name))
+                .findAny()
+                .orElseGet(() -> new ServiceInfo(name, tag, List.of()));
     }
 
-    private void remove(RestExchange exchange) {
-        support.respondNoContent(exchange, services.remove(exchange.actor(), exchange.requestId(), name(exchange)));
+    private RestBody remove(RestExchange exchange) {
+        exchange.call().submit(new RemoveService(name(exchange)));
+        return RestBody.NO_CONTENT;
     }
 
-    private void showReplica(RestExchange exchange) {
+    private ReplicaStatus showReplica(RestExchange exchange) {
         NodeName service = name(exchange);
-        support.respondToRead(exchange, read -> {
-            FabricStateView view = read.confirmedView();
-            Node node = view.node(new NodeId(exchange.actor().id())).orElse(null);
-            if (node == null) {
-                return new ReplicaStatus(false, false, false);
-            }
-            return new ReplicaStatus(
-                    view.cluster().orElseThrow().dns().isEligible(node, service),
-                    node.routing().services().contains(service),
-                    isApplied.test(node.id(), view));
-        });
+        FabricStateView view = exchange.read().confirmedView();
+        Node node = view.node(new NodeId(exchange.actor().id())).orElse(null);
+        if (node == null) {
+            return new ReplicaStatus(false, false, false);
+        }
+        return new ReplicaStatus(
+                view.cluster().orElseThrow().dns().isEligible(node, service),
+                node.routing().services().contains(service),
+                isApplied.test(node.id(), view));
     }
 
     private static NodeName name(RestExchange exchange) {

@@ -21,17 +21,18 @@ import io.wgfabric.api.internal.state.Tenant;
 import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.tenants.TenantInfo;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.RemoveTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
 import io.wgfabric.core.internal.tenants.TenantCommands.TenantCommand;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.Comparator;
 import java.util.List;
@@ -41,11 +42,9 @@ public final class TenantResource {
     private static final ApiParameter TENANT = path("tenant", String.class, "Name of the tenant.");
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public TenantResource(RestApiDependencies context, AsyncRestResponder support) {
+    public TenantResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -82,48 +81,43 @@ public final class TenantResource {
                         .returns(TenantInfo.class));
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(
-                exchange, read -> exchange.page(read, read.view().tenants().stream(), Tenant::name, Tenant::toInfo));
+    private Page<TenantInfo> list(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        return exchange.page(read, read.view().tenants().stream(), Tenant::name, Tenant::toInfo);
     }
 
-    private void show(RestExchange exchange) {
+    private TenantInfo show(RestExchange exchange) {
         String name = name(exchange);
-        support.respondToRead(exchange, read -> find(read.view(), name).toInfo());
+        return find(exchange.read().view(), name).toInfo();
     }
 
-    private void listNodes(RestExchange exchange) {
+    private Page<NodeInfo> listNodes(RestExchange exchange) {
         String name = name(exchange);
-        support.respondToRead(exchange, read -> {
-            Tenant tenant = find(read.view(), name);
-            return exchange.page(
-                    read,
-                    read.view().nodesOf(tenant.name()).stream().sorted(Comparator.comparing(Node::id)),
-                    node -> node.id().text(),
-                    node -> NodeInfoMapper.of(node, context, null));
-        });
+        ReadResult read = exchange.read();
+        Tenant tenant = find(read.view(), name);
+        return exchange.page(
+                read,
+                read.view().nodesOf(tenant.name()).stream().sorted(Comparator.comparing(Node::id)),
+                node -> node.id().text(),
+                node -> NodeInfoMapper.of(node, context, null));
     }
 
-    private void create(RestExchange exchange) {
-        respondWithTenant(exchange, new CreateTenant(name(exchange)));
+    private TenantInfo create(RestExchange exchange) {
+        return change(exchange, new CreateTenant(name(exchange)));
     }
 
-    private void setPolicy(RestExchange exchange) {
-        respondWithTenant(exchange, new SetTenantPolicy(name(exchange), exchange.parseBody(AccessPolicy.class)));
+    private TenantInfo setPolicy(RestExchange exchange) {
+        return change(exchange, new SetTenantPolicy(name(exchange), exchange.parseBody(AccessPolicy.class)));
     }
 
-    private void remove(RestExchange exchange) {
-        support.respondNoContent(
-                exchange,
-                support.submit(exchange, new RemoveTenant(name(exchange))).thenApply(CommandOutcome::orThrow));
+    private RestBody remove(RestExchange exchange) {
+        exchange.call().submit(new RemoveTenant(name(exchange)));
+        return RestBody.NO_CONTENT;
     }
 
-    private void respondWithTenant(RestExchange exchange, TenantCommand command) {
-        support.respondAsync(
-                exchange,
-                support.submit(exchange, command).thenApply(CommandOutcome::orThrow),
-                200,
-                accepted -> find(context.fabric().view(), command.tenant()).toInfo());
+    private TenantInfo change(RestExchange exchange, TenantCommand command) {
+        exchange.call().submit(command);
+        return find(context.fabric().view(), command.tenant()).toInfo();
     }
 
     private static Tenant find(FabricStateView view, String name) {

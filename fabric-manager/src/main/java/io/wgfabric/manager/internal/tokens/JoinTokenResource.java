@@ -10,12 +10,9 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.CommandRejectedException;
-import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -24,20 +21,22 @@ import io.wgfabric.api.tokens.TokenApi.IssuedToken;
 import io.wgfabric.api.tokens.TokenApi.JoinedNode;
 import io.wgfabric.api.tokens.TokenApi.TokenDetails;
 import io.wgfabric.api.tokens.TokenInfo;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.replica.Call;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.core.internal.tokens.TokenIssuer;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.devices.QrImage;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.Page;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,11 +45,9 @@ public final class JoinTokenResource {
     private static final ApiParameter TOKEN_ID = path("id", TokenId.class, "ID of the token, not the token itself.");
 
     private final RestApiDependencies context;
-    private final AsyncRestResponder support;
 
-    public JoinTokenResource(RestApiDependencies context, AsyncRestResponder support) {
+    public JoinTokenResource(RestApiDependencies context) {
         this.context = context;
-        this.support = support;
     }
 
     public List<ApiRoute> routes() {
@@ -77,18 +74,14 @@ public final class JoinTokenResource {
                         .returns(TokenInfo.class));
     }
 
-    private void create(RestExchange exchange) {
-        Actor actor = exchange.actor();
-        RequestId requestId = exchange.requestId();
+    private IssuedToken create(RestExchange exchange) {
+        Call call = exchange.call();
         CreateTokenRequest body = exchange.parseBody(CreateTokenRequest.class);
-        TokenIssuer issuer = context.api().tokens();
         exchange.noStore();
-        CompletionStage<?> ready = NodeRole.DEVICE.text().equals(body.role())
-                ? context.devices().ensureGateways(false)
-                : CompletableFuture.completedStage(null);
-        CompletionStage<TokenIssuer.SignedToken> issued =
-                ready.thenCompose(ignored -> issuer.issue(actor, requestId, body));
-        support.respondAsync(exchange, issued, 201, this::createdResponse);
+        if (NodeRole.DEVICE.text().equals(body.role())) {
+            context.devices().ensureGateways(false);
+        }
+        return createdResponse(context.api().tokens().issue(call, body));
     }
 
     /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
@@ -102,29 +95,28 @@ public final class JoinTokenResource {
         return new IssuedToken(issued.token(), issued.text(), link, qrCode);
     }
 
-    private void list(RestExchange exchange) {
-        support.respondToRead(exchange, read -> {
-            Stream<Token> tokens = read.view().tokens().stream().filter(token -> !token.isExchanged());
-            return exchange.page(read, tokens, token -> token.id().text(), this::row);
-        });
+    private Page<TokenInfo> list(RestExchange exchange) {
+        ReadResult read = exchange.read();
+        Stream<Token> tokens = read.view().tokens().stream().filter(token -> !token.isExchanged());
+        return exchange.page(read, tokens, token -> token.id().text(), this::row);
     }
 
-    private void show(RestExchange exchange) {
+    private TokenDetails show(RestExchange exchange) {
         TokenId id = parseId(exchange);
-        support.respondToRead(exchange, read -> details(row(find(read.view(), id)), read.view(), read.staleFlag()));
+        ReadResult read = exchange.read();
+        return details(row(find(read.view(), id)), read.view(), read.staleFlag());
     }
 
-    private void revoke(RestExchange exchange) {
+    private TokenInfo revoke(RestExchange exchange) {
         TokenId id = parseId(exchange);
-        boolean cascade = exchange.booleanParam("cascade");
-        CompletionStage<TokenInfo> revoked =
-                context.api().tokens().revoke(exchange.actor(), exchange.requestId(), id, cascade);
-        support.respondAsync(exchange, revoked.exceptionallyCompose(failure -> {
-            // An unknown token means 403 for a joining node, but 404 here.
-            boolean unknown = failure instanceof CommandRejectedException rejected
-                    && rejected.rejection().reason() == ProblemType.TOKEN_UNKNOWN;
-            return CompletableFuture.failedFuture(unknown ? notFound(id.text()) : failure);
-        }));
+        CommandOutcome outcome = exchange.call().trySubmit(new RevokeToken(id, exchange.booleanParam("cascade")));
+        // An unknown token means 403 for a joining node, but 404 here.
+        if (outcome instanceof CommandOutcome.Rejected rejected
+                && rejected.rejection().reason() == ProblemType.TOKEN_UNKNOWN) {
+            throw notFound(id.text());
+        }
+        outcome.orThrow();
+        return row(find(context.fabric().view(), id));
     }
 
     private TokenInfo row(Token token) {

@@ -90,14 +90,7 @@ class FlowResourceTest {
             Files.setLastModifiedTime(
                     manager.flowDirectory, FileTime.from(manager.clock.instant().minus(Duration.ofDays(6))));
             restarted.deleteIfExpired();
-            assertEquals(
-                    1,
-                    restarted
-                            .query(FlowQuery.ALL)
-                            .toCompletableFuture()
-                            .join()
-                            .records()
-                            .size());
+            assertEquals(1, restarted.query(FlowQuery.ALL).records().size());
         }
         try (FlowStore restarted = FlowStore.attach(manager.context.fabric(), manager.flowDirectory, 1 << 20)) {
             Files.setLastModifiedTime(

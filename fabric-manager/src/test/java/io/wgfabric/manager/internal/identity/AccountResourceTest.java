@@ -151,7 +151,7 @@ class AccountResourceTest extends ManagerTestBase {
 
     @Test
     void sharedEnrollmentLinkSurvivesTheRemovalOfAPhone() throws Exception {
-        manager.context.devices().ensureGateways(false).toCompletableFuture().join();
+        manager.context.devices().ensureGateways(false);
         String token = manager.issueToken(NodeRole.DEVICE, 60).text();
         assertStatus(201, joinDevice(token, "lost"));
         assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/lost"));

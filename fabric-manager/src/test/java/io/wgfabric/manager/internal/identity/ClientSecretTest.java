@@ -73,8 +73,7 @@ class ClientSecretTest extends SingleSignOnTestBase {
             seen.append(json(redeem(OFFICE, "code").get()))
                     .append(json(startDeviceSignIn()))
                     .append(new String(log.text(), StandardCharsets.UTF_8));
-            byte[] state = StateCodec.encode(
-                    manager.context.fabric().freshState().toCompletableFuture().join());
+            byte[] state = StateCodec.encode(manager.context.fabric().confirmedState());
             String text = seen + new String(state, StandardCharsets.UTF_8);
 
             assertTrue(text.contains("invalid_client ([redacted])"), text);

@@ -56,8 +56,7 @@ class UserRecheckControllerTest extends ManagerTestBase {
                 List.of("users", "users/alice", "nodes", "tokens", "audit", "status", "identity-provider/health")) {
             assertEquals(Set.of(), scanner.scan(get("/v1/" + path).toString()), path);
         }
-        byte[] snapshot = StateCodec.encode(
-                manager.context.fabric().freshState().toCompletableFuture().join());
+        byte[] snapshot = StateCodec.encode(manager.context.fabric().confirmedState());
         assertEquals(Set.of(), scanner.scan(snapshot), "snapshot, including both audit logs");
         assertEquals(Set.of(), scanner.scan(log.text()), "log");
     }

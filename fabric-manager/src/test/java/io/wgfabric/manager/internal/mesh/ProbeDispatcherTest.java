@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
@@ -14,9 +15,13 @@ import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,7 +39,7 @@ class ProbeDispatcherTest {
     void probesThroughAnotherManagerAndAcceptsOnlyThatNodesResult() throws Exception {
         List<ProbeInstruction> stream = new ArrayList<>();
         ProbeDispatcher other = new ProbeDispatcher(origin::onDatagram, (node, instruction) -> stream.add(instruction));
-        var outcome = origin.probe(WEB, DB, ADDRESS);
+        var outcome = startProbe();
         assertNotNull(datagrams.take(), "the first datagram is lost");
         other.onDatagram(datagrams.take());
         var result = new ProbeResult(stream.get(0).id(), true, TunnelStatus.direct(DB, 1L));
@@ -46,13 +51,20 @@ class ProbeDispatcherTest {
     }
 
     @Test
-    void limitsPendingProbes() {
+    void limitsPendingProbes() throws Exception {
+        Set<Bytes> instructions = new HashSet<>();
         for (int i = 0; i < ProbeDispatcher.MAX_PENDING; i++) {
-            assertFalse(origin.probe(WEB, DB, ADDRESS).isDone());
+            assertFalse(startProbe().isDone());
         }
-        assertThrows(
-                ProblemDetailsException.class,
-                () -> origin.probe(WEB, DB, ADDRESS).join());
+        while (instructions.size() < ProbeDispatcher.MAX_PENDING) {
+            instructions.add(Bytes.of(datagrams.take()));
+        }
+
+        assertThrows(ProblemDetailsException.class, () -> origin.probe(WEB, DB, ADDRESS));
+    }
+
+    private Future<Optional<ProbeResult>> startProbe() {
+        return CompletableFuture.supplyAsync(() -> origin.probe(WEB, DB, ADDRESS), Thread::startVirtualThread);
     }
 
     @Test

@@ -47,6 +47,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -182,12 +183,19 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     /** Returns once the join has found the holder of its name. */
     private CompletableFuture<NodeName> startJoin(String token) throws Exception {
-        return manager.context
-                .admission()
-                .join(peerJoinRequest(token, "web"), "192.0.2.1", Runnable::run)
-                .thenApply(response -> response.node().name())
-                .toCompletableFuture()
-                .orTimeout(10, TimeUnit.SECONDS);
+        JoinRequest request = peerJoinRequest(token, "web");
+        var name = new CompletableFuture<NodeName>().orTimeout(10, TimeUnit.SECONDS);
+        var thread = new AtomicReference<Thread>();
+        name.completeAsync(
+                () -> manager.context
+                        .admission()
+                        .join(request, "192.0.2.1")
+                        .node()
+                        .name(),
+                task -> thread.set(Thread.startVirtualThread(task)));
+        // A join waits with a timeout only between its checks of the holder.
+        await().until(() -> thread.get().getState() == Thread.State.TIMED_WAITING);
+        return name;
     }
 
     private NodeId web() {

@@ -118,11 +118,8 @@ class OtlpClientTest {
             long first = await().until(status::exported, count -> count > 0);
             embedded.tokens()
                     .issue(
-                            Actor.system("test"),
-                            new RequestId("token"),
-                            CreateTokenRequest.builder().build())
-                    .toCompletableFuture()
-                    .join();
+                            embedded.fabric().call(Actor.system("test"), new RequestId("token")),
+                            CreateTokenRequest.builder().build());
             await().until(() -> status.exported() > first);
         }
     }

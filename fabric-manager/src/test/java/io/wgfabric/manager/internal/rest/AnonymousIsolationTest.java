@@ -84,9 +84,10 @@ class AnonymousIsolationTest extends SingleSignOnTestBase {
     void anonymousRequestsDoNotUseTheWorkerPool() throws Exception {
         JoinRequest join = ManagerTestBase.peerJoinRequest("forged", null);
         CompletableFuture<Void> release = new CompletableFuture<>();
-        for (int i = 0; i < Runtime.getRuntime().availableProcessors() + 2; i++) {
-            manager.context.fabric().workers().execute(release::join);
+        for (int i = 0; i < Runtime.getRuntime().availableProcessors() + 3; i++) {
+            Thread.startVirtualThread(() -> manager.context.fabric().compute(release::join));
         }
+        await().until(() -> manager.context.fabric().workerBacklog() > 0);
         try {
             for (var response : List.of(
                     send(OFFICE, "POST", "/v1/join", Map.of(), join),

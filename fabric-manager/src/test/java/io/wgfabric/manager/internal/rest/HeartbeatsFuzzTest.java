@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -190,7 +189,8 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
                 "192.0.2.1",
                 chain,
                 RestRequest.Connection.NOOP);
-        return manager.service.handle(request).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        // On this thread, whose allocations are measured.
+        return manager.service.respond(request, null);
     }
 
     private static final class NoHttpServer implements ManagerHttpServer {

@@ -14,6 +14,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
+import io.wgfabric.manager.internal.ui.WebUiAssets;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.net.http.HttpClient;

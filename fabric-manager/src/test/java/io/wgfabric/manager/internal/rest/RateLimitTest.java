@@ -14,9 +14,10 @@ import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.identity.IdentityProviderStore;
+import io.wgfabric.manager.internal.identity.AuthFilter;
 import io.wgfabric.manager.internal.identity.OidcAuthenticator;
 import io.wgfabric.manager.internal.identity.WebUiSessionStore;
-import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.nodes.NodeUpdater;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
@@ -78,19 +79,19 @@ class RateLimitTest {
             TestManager.JoinedNode node = manager.join("restless");
             TestRestClient client = manager.clientFor(node);
             String path = "/v1/nodes/" + node.id() + "/endpoints";
-            for (int i = 0; i < 2 * NodeResource.UPDATE_BURST; i++) {
+            for (int i = 0; i < 2 * NodeUpdater.UPDATE_BURST; i++) {
                 assertStatus(200, client.send("PUT", path, endpointsBody(1)));
             }
             int port = 2;
             TestResponse response = client.send("PUT", path, endpointsBody(port));
-            while (response.status() == 200 && port < 3 * NodeResource.UPDATE_BURST) {
+            while (response.status() == 200 && port < 3 * NodeUpdater.UPDATE_BURST) {
                 port++;
                 response = client.send("PUT", path, endpointsBody(port));
             }
 
             assertProblem("rate-limited", response);
             assertTrue(response.body().contains("is updated too often"), response.body());
-            assertTrue(port > NodeResource.UPDATE_BURST, "throttled too early, at update " + port);
+            assertTrue(port > NodeUpdater.UPDATE_BURST, "throttled too early, at update " + port);
             assertStatus(200, client.send("PUT", path, endpointsBody(port - 1)));
         }
     }

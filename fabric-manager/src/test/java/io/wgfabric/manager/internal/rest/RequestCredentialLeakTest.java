@@ -60,8 +60,7 @@ class RequestCredentialLeakTest {
             assertTrue(positions > 40, "expected more than 40 request positions to be tested, got " + positions);
             manager.context.rejections().flush(manager.context.fabric(), "test");
             assertEquals(Set.of(), canaries.scan(admin.send("GET", "/metrics").body()));
-            byte[] state = StateCodec.encode(
-                    manager.context.fabric().freshState().toCompletableFuture().join());
+            byte[] state = StateCodec.encode(manager.context.fabric().confirmedState());
             assertEquals(
                     Set.of(), canaries.scan(state), "secret must not appear in the state, including the audit log");
             assertEquals(Set.of(), canaries.scan(log.text()));

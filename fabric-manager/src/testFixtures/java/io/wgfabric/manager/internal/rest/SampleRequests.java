@@ -156,9 +156,7 @@ public final class SampleRequests {
         List<String> gateways = List.of(node.text(), manager.context.self().text());
         GatewayChange request = new GatewayChange(gateways, null, null, null, null);
         DeviceService devices = manager.context.devices();
-        devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
-                .toCompletableFuture()
-                .join();
+        devices.setGateways(manager.context.fabric().call(Actor.system("test"), TestCluster.newRequestId()), request);
     }
 
     private static NodeId newDevice(TestManager manager) {
@@ -166,14 +164,15 @@ public final class SampleRequests {
                 new AddDeviceRequest(new NodeName("d" + UUID.randomUUID()), null, null, null, null, null, null, null);
         return manager.context
                 .devices()
-                .add(Actor.system("test"), TestCluster.newRequestId(), request, TestManager.newKey())
-                .toCompletableFuture()
-                .join()
+                .add(
+                        manager.context.fabric().call(Actor.system("test"), TestCluster.newRequestId()),
+                        request,
+                        TestManager.newKey())
                 .id();
     }
 
     private static String gatewayKey(TestManager manager) {
-        manager.context.devices().ensureGateways(false).toCompletableFuture().join();
+        manager.context.devices().ensureGateways(false);
         var keys = manager.context.devices().keysFor(manager.context.self()).orElseThrow();
         return Base64.getEncoder().encodeToString(keys.privateKey().toArray());
     }
@@ -312,9 +311,9 @@ public final class SampleRequests {
             }
             var unused = manager.context
                     .signing()
-                    .rotate(Actor.system("test"), TestCluster.newRequestId(), SigningKeyType.TOKEN)
-                    .toCompletableFuture()
-                    .join();
+                    .rotate(
+                            manager.context.fabric().call(Actor.system("test"), TestCluster.newRequestId()),
+                            SigningKeyType.TOKEN);
         }
         if (tokenSigningKeys(manager).active() < tokenSigningKeys(manager).newest()) {
             manager.submit(new ActivateSigningKey(

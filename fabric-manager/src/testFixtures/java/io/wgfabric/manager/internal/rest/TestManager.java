@@ -39,8 +39,10 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.core.internal.tokens.TokenIssuer;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
+import io.wgfabric.manager.internal.context.CredentialUseTracker;
+import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.flows.FlowStore;
-import io.wgfabric.manager.internal.identity.CredentialUseTracker;
+import io.wgfabric.manager.internal.identity.AuthFilter;
 import io.wgfabric.manager.internal.identity.OidcAuthenticator;
 import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
@@ -145,7 +147,7 @@ public final class TestManager implements AutoCloseable {
                 admission,
                 new CoreServices(fabric, keyring, netmaps, rejections, admission),
                 new SealingKeyRotation(fabric, currentKey),
-                new SigningKeyRotation(fabric, keyring, currentKey, clock),
+                new SigningKeyRotation(keyring, currentKey, clock),
                 new PresharedKeyIssuer(fabric, currentKey),
                 new RelayKeyIssuer(() -> Bytes.of(sealingKey)),
                 new DeviceService(fabric, keyring, rejections, presence, currentKey),
@@ -305,9 +307,7 @@ public final class TestManager implements AutoCloseable {
     public TokenIssuer.SignedToken issueToken(CreateTokenRequest request) {
         return context.api()
                 .tokens()
-                .issue(Actor.system("test"), TestCluster.newRequestId(), request)
-                .toCompletableFuture()
-                .join();
+                .issue(context.api().fabric().call(Actor.system("test"), TestCluster.newRequestId()), request);
     }
 
     public static NodePublicKeys newKeys() {

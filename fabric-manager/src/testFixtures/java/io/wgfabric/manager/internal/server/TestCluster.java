@@ -181,9 +181,9 @@ public final class TestCluster implements AutoCloseable {
 
     public static String issueToken(ManagerServer server, NodeRole role, int uses) {
         return server.tokens()
-                .issue(Actor.system("test"), newRequestId(), CreateTokenRequest.of(role, Duration.ofHours(1), uses))
-                .toCompletableFuture()
-                .join()
+                .issue(
+                        server.fabric().call(Actor.system("test"), newRequestId()),
+                        CreateTokenRequest.of(role, Duration.ofHours(1), uses))
                 .text();
     }
 

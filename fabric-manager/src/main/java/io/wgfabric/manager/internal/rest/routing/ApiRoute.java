@@ -3,16 +3,20 @@ package io.wgfabric.manager.internal.rest.routing;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The definition of one REST endpoint, used both to serve requests and to generate the OpenAPI document. */
+/**
+ * The definition of one REST endpoint, used both to serve requests and to generate the OpenAPI document.
+ *
+ * @param handler blocks, and returns a {@link RestBody} or a value that is sent as JSON with the declared status
+ */
 public record ApiRoute(
         String method,
         String path,
         Set<AccessRequirement> allowed,
-        Consumer<RestExchange> handler,
+        Function<RestExchange, ?> handler,
         @Nullable OperationName operation,
         String description,
         RequestSpec input,
@@ -49,7 +53,7 @@ public record ApiRoute(
 
     /** Creates a route. A route of the API also needs {@link #named} and {@link #describedAs}. */
     public static ApiRoute of(
-            String method, String path, Set<AccessRequirement> allowed, Consumer<RestExchange> handler) {
+            String method, String path, Set<AccessRequirement> allowed, Function<RestExchange, ?> handler) {
         return new ApiRoute(
                 method,
                 path,
@@ -65,7 +69,7 @@ public record ApiRoute(
     public static ApiRoute route(
             String method,
             String path,
-            Consumer<RestExchange> handler,
+            Function<RestExchange, ?> handler,
             AccessRequirement first,
             AccessRequirement... more) {
         return of(method, path, EnumSet.of(first, more), handler);

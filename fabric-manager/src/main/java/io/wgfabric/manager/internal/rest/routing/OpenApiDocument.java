@@ -32,8 +32,8 @@ public final class OpenApiDocument {
                 .returns(JsonNode.class));
     }
 
-    private void serve(RestExchange exchange) {
-        exchange.sendBytes(ApiRoute.JSON, compactJson(exchange.publicUrl()));
+    private RestBody serve(RestExchange exchange) {
+        return new RestBody.Content(ApiRoute.JSON, compactJson(exchange.publicUrl()));
     }
 
     /** Reads the document at the first request for it. A manager's public URL does not change while it runs. */

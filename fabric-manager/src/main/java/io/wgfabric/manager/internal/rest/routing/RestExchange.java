@@ -5,9 +5,10 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.core.internal.replica.Call;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder.ReadResult;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.SentByAgent;
@@ -17,10 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -30,7 +30,10 @@ import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 
-/** A REST request together with its response. Used by one thread at a time. */
+/**
+ * A REST request as its handler sees it. A handler runs on a virtual thread, gets the state from {@link #read} or changes
+ * it through {@link #call}, and returns the body of its response. Used by one thread at a time.
+ */
 public final class RestExchange {
     private static final int MAX_PAGE_SIZE = 1_000;
 
@@ -42,10 +45,8 @@ public final class RestExchange {
     private final Map<String, String> pathParams;
     private final ApiCallerIdentity caller;
     private final Map<String, String> headers;
-    private int status = 200;
-    private byte[] body = new byte[0];
-    private @Nullable Consumer<RestResponse.StreamOutput> stream;
-    private CompletionStage<?> completion = CompletableFuture.completedFuture(null);
+    private final FabricStateReplica fabric;
+    private final ReadLimiter reads;
 
     /**
      * Creates the context for handling one REST request. The given response headers are also sent with an error
@@ -56,7 +57,11 @@ public final class RestExchange {
             @Nullable String publicUrl,
             Map<String, String> pathParams,
             ApiCallerIdentity caller,
-            Map<String, String> headers) {
+            Map<String, String> headers,
+            FabricStateReplica fabric,
+            ReadLimiter reads) {
+        this.fabric = fabric;
+        this.reads = reads;
         this.headers = headers;
         this.request = request;
         this.publicUrl = publicUrl;
@@ -79,6 +84,26 @@ public final class RestExchange {
 
     public Actor actor() {
         return caller.actor();
+    }
+
+    /** Returns the latest state that a quorum confirms in time, and otherwise this manager's copy, marked as stale. */
+    public ReadResult read() {
+        return markIfStale(ReadResult.latest(fabric));
+    }
+
+    /** Like {@link #read}, but a peer gets this manager's copy, so that peers cannot load the leader. */
+    public ReadResult readForCaller() {
+        return caller.isPeer() ? markIfStale(ReadResult.local(fabric)) : read();
+    }
+
+    /** Runs the part of a read whose cost grows faster than its response. It must not block. */
+    public <T> T expensive(Supplier<T> work) {
+        return reads.runExpensive(work);
+    }
+
+    /** Returns the means to change the state as the caller, under the request's idempotency key. */
+    public Call call() {
+        return fabric.call(actor(), requestId());
     }
 
     /** Returns the request's idempotency key, or a random ID if it has none. */
@@ -233,54 +258,49 @@ public final class RestExchange {
         return this;
     }
 
-    public RestExchange status(int code) {
-        status = code;
-        return this;
-    }
-
     public RestExchange noStore() {
         return header("Cache-Control", "no-store");
     }
 
-    /** Sets the response header that marks the data as possibly stale. Throws if the caller accepts only confirmed data. */
-    public void markStale(boolean stale) {
-        if (stale && "true".equals(header(ControlPlaneClient.LINEARIZABLE_HEADER))) {
+    /** Marks the response if its data may be stale, or throws if the caller accepts only confirmed data. */
+    public ReadResult markIfStale(ReadResult read) {
+        if (read.stale() && "true".equals(header(ControlPlaneClient.LINEARIZABLE_HEADER))) {
             throw ProblemDetailsException.unavailable(
                     "no quorum has confirmed this manager's state; check that a majority of the managers is running");
         }
-        if (stale) {
+        if (read.stale()) {
             header("Fabric-Stale", "true");
         }
+        return read;
     }
 
-    public void sendJson(int code, Object value) {
-        status(code).sendBytes(ApiRoute.JSON, Json.mapper().writeValueAsBytes(value));
+    /** Runs a route's handler, and turns the body that it returns into the response. */
+    public RestResponse respond(ApiRoute route) {
+        return switch (route.handler().apply(this)) {
+            case RestBody.Empty(int status) -> new RestResponse(status, Map.of(), new byte[0], null);
+            case RestBody.Content(String mediaType, byte[] bytes) -> buffered(200, mediaType, bytes);
+            case RestBody.Download(byte[] bytes) ->
+                new RestResponse(200, Map.of("Content-Type", ApiRoute.BINARY), bytes, null);
+            case RestBody.Streaming(String mediaType, var source) -> streaming(mediaType, source);
+            case Object json ->
+                buffered(route.output().status(), ApiRoute.JSON, Json.mapper().writeValueAsBytes(json));
+        };
     }
 
-    /** Responds with a body that is buffered until the client has read it. Fails if too much is already buffered. */
-    public void sendBytes(String type, byte[] bytes) {
+    private RestResponse buffered(int status, String mediaType, byte[] bytes) {
         if (!request.connection().tryReserve(bytes.length)) {
             throw overloaded(
                     "too many unread responses are buffered for this client; read the earlier responses, then retry");
         }
-        body(type, bytes);
+        return new RestResponse(status, Map.of("Content-Type", mediaType), bytes, null);
     }
 
-    void body(String type, byte[] bytes) {
-        header("Content-Type", type);
-        body = bytes;
-    }
-
-    public void stream(Consumer<RestResponse.StreamOutput> source) {
-        stream = source;
-    }
-
-    /** Defers sending the response until the given asynchronous stage has finished building it. */
-    public void completeAfter(CompletionStage<?> stage) {
-        completion = stage;
-    }
-
-    public CompletionStage<RestResponse> response() {
-        return completion.thenApply(ignored -> new RestResponse(status, Map.of(), body, stream));
+    private RestResponse streaming(String mediaType, Consumer<RestResponse.StreamOutput> source) {
+        noStore();
+        boolean isHead = request.method().equals("HEAD");
+        if (!isHead) {
+            request.connection().disableTimeout();
+        }
+        return new RestResponse(200, Map.of("Content-Type", mediaType), new byte[0], isHead ? null : source);
     }
 }

@@ -1,4 +1,4 @@
-/** Routes, request dispatch, caller identities and problem responses (RFC 9457). */
+/** The toolkit for REST resources: routes, exchanges, callers and problem responses (RFC 9457). */
 @NullMarked
 package io.wgfabric.manager.internal.rest.routing;
 

@@ -19,7 +19,7 @@ import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.api.tokens.TokenApi.IssuedToken;
 import io.wgfabric.api.tokens.TokenInfo;
 import io.wgfabric.client.internal.identity.IdentityMessages.CreateOperatorResponse;
-import io.wgfabric.manager.internal.identity.SignInMessages.IdentityProviderInfo;
+import io.wgfabric.manager.internal.oidc.SignInMessages.IdentityProviderInfo;
 import io.wgfabric.protocol.internal.wire.CertificateResponse;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.JoinResponse;

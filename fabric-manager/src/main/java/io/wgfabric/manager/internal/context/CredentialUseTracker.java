@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.identity;
+package io.wgfabric.manager.internal.context;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.OperatorId;

@@ -1,11 +1,9 @@
-package io.wgfabric.manager.internal.managers;
+package io.wgfabric.manager.internal.server;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.manager.internal.server.ManagerCredentials;
-import io.wgfabric.manager.internal.server.RecoveryAdvice;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.cluster;
+package io.wgfabric.manager.internal.recovery;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.Bytes;

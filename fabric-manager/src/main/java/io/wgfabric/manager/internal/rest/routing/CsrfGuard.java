@@ -1,8 +1,6 @@
-package io.wgfabric.manager.internal.rest;
+package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.api.ProblemType;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +20,7 @@ public final class CsrfGuard {
 
     private CsrfGuard() {}
 
-    static void requireSameOrigin(RestExchange exchange) {
+    public static void requireSameOrigin(RestExchange exchange) {
         String origin = exchange.header("Origin");
         // The web UI also works at the manager's own address, so that it remains available if the proxy fails.
         String expected = hostOrigin(exchange).equals(origin) ? hostOrigin(exchange) : origin(exchange);

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.cluster;
+package io.wgfabric.manager.internal.recovery;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -25,7 +25,6 @@ import io.wgfabric.core.internal.state.AuditLogHashChain;
 import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.tenants.TenantCommands.CreateTenant;
 import io.wgfabric.core.internal.tenants.TenantCommands.SetTenantPolicy;
-import io.wgfabric.manager.internal.managers.QuorumRecovery;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.identity;
+package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.ClusterLimits;
@@ -7,9 +7,6 @@ import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.nodes.NodeOwner;
-import io.wgfabric.manager.internal.rest.routing.ApiRoute;
-import io.wgfabric.manager.internal.rest.routing.ApiTag;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import java.util.Set;
 
 /**
@@ -70,7 +67,7 @@ public final class UserMessages {
                 : node.status().cause();
     }
 
-    static String describe(Message message) {
+    public static String describe(Message message) {
         return MessageCode.find(message.code()).map(UserMessages::describe).orElse(GENERAL);
     }
 

@@ -1,6 +1,5 @@
-package io.wgfabric.manager.internal.identity;
+package io.wgfabric.manager.internal.rest.routing;
 
-import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 
 /** Gives a user the {@linkplain UserMessages wording for users}, and logs the one for operators. Thread-safe. */

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.identity;
+package io.wgfabric.manager.internal.oidc;
 
 import io.wgfabric.api.identity.SignInApi.SessionInfo;
 import java.time.Instant;

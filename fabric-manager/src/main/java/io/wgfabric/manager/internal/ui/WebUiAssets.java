@@ -1,18 +1,17 @@
-package io.wgfabric.manager.internal.rest;
+package io.wgfabric.manager.internal.ui;
 
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.RestBody;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 
 /** Serves the web UI's static files from this JAR. Each has its own route, so a request never names a file. */
 public final class WebUiAssets {
@@ -71,7 +70,7 @@ public final class WebUiAssets {
 
     private WebUiAssets() {}
 
-    static List<ApiRoute> routes() {
+    public static List<ApiRoute> routes() {
         return FILE_NAMES.stream().map(WebUiAssets::route).toList();
     }
 
@@ -80,11 +79,10 @@ public final class WebUiAssets {
         String etag = "\"" + Bytes.sha256(content).hex() + "\"";
         String type = mediaType(name);
         String path = name.equals("index.html") ? PATH : PATH + name;
-        Consumer<RestExchange> handler = exchange -> serve(exchange, type, etag, content);
-        return ApiRoute.of(GET, path, EnumSet.of(AccessRequirement.ANYONE), handler);
+        return ApiRoute.route(GET, path, exchange -> serve(exchange, type, etag, content), AccessRequirement.ANYONE);
     }
 
-    private static void serve(RestExchange exchange, String type, String etag, byte[] content) {
+    private static RestBody serve(RestExchange exchange, String type, String etag, byte[] content) {
         exchange.header("Content-Security-Policy", CONTENT_SECURITY_POLICY);
         exchange.header("Referrer-Policy", "no-referrer");
         exchange.header("Cross-Origin-Opener-Policy", "same-origin");
@@ -92,11 +90,9 @@ public final class WebUiAssets {
         // Always revalidate, so that files of different versions are not mixed after an upgrade.
         exchange.header("Cache-Control", "no-cache");
         exchange.header("ETag", etag);
-        if (etag.equals(exchange.header("If-None-Match"))) {
-            exchange.status(304);
-        } else {
-            exchange.sendBytes(type, content);
-        }
+        return etag.equals(exchange.header("If-None-Match"))
+                ? RestBody.NOT_MODIFIED
+                : new RestBody.Content(type, content);
     }
 
     private static String mediaType(String name) {

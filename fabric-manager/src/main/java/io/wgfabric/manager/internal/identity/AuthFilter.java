@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.rest;
+package io.wgfabric.manager.internal.identity;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
@@ -11,10 +11,9 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.StateReplica;
-import io.wgfabric.manager.internal.identity.OidcAuthenticator;
-import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.CsrfGuard;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;

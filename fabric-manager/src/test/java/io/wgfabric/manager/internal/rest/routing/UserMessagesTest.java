@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.identity;
+package io.wgfabric.manager.internal.rest.routing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,8 +8,6 @@ import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import java.util.Collections;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.rest;
+package io.wgfabric.manager.internal.context;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -19,10 +19,10 @@ import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.CoreServices;
 import io.wgfabric.manager.internal.flows.FlowStore;
-import io.wgfabric.manager.internal.identity.CredentialUseTracker;
 import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
+import io.wgfabric.manager.internal.ui.WebUiAssets;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /**
  * The manager services on which the REST API depends.
  *
- * @param api the services for the changes that take more than one command or check
+ * @param api the services that issue join tokens and admit nodes
  * @param clock the time on which the managers agree
  */
 public record RestApiDependencies(
@@ -76,7 +76,7 @@ public record RestApiDependencies(
                 admission,
                 new CoreServices(fabric, keyring, netmaps, rejections, admission),
                 new SealingKeyRotation(fabric, sealingKey),
-                new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
+                new SigningKeyRotation(keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
                 new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
                 new DeviceService(fabric, keyring, rejections, presence, sealingKey),
@@ -98,7 +98,7 @@ public record RestApiDependencies(
     }
 
     /** Returns the API addresses of the active managers, separated by commas. */
-    String managerApis() {
+    public String managerApis() {
         return fabric.view().managers().stream()
                 .filter(Node::isActive)
                 .flatMap(node -> Stream.ofNullable(node.services()))

@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.managers;
+package io.wgfabric.manager.internal.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

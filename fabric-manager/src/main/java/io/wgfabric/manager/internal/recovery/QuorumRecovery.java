@@ -1,4 +1,4 @@
-package io.wgfabric.manager.internal.managers;
+package io.wgfabric.manager.internal.recovery;
 
 import static io.wgfabric.manager.internal.server.ConnectivityProbe.acceptsTcp;
 import static io.wgfabric.manager.internal.server.ConnectivityProbe.isTrustedServer;

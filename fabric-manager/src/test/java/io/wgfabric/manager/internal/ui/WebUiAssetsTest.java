@@ -1,9 +1,10 @@
-package io.wgfabric.manager.internal.rest;
+package io.wgfabric.manager.internal.ui;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.manager.internal.rest.TestManager;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
