@@ -83,7 +83,7 @@
     <netstack.toolchain/>
 
     <!-- Only .ci/compatibility uses these. It tests spring-boot.version too. -->
-    <compatibility.jnats.version>2.27.0</compatibility.jnats.version>
+    <compatibility.jnats.version>2.26.4</compatibility.jnats.version>
     <compatibility.quarkus.version>3.33.2</compatibility.quarkus.version>
     <compatibility.spring-boot.versions>4.0.10</compatibility.spring-boot.versions>
 
