@@ -8,7 +8,7 @@ import io.wgfabric.agent.internal.membership.RetainedSettings;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.cli.userspace.UserspaceDaemon;

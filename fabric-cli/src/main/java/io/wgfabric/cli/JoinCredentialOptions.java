@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;

@@ -11,21 +11,18 @@ import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.net.RelayTransport;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.cli.support.PeerDataDirectory;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,15 +32,12 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.logging.Level;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric peer}, which runs and configures the agent on this host. */
@@ -84,50 +78,6 @@ public @Command(
 
     private static boolean runsInUserspace(LocalNodeStore store) throws IOException {
         return store.hasJoined() && store.identity().runsInUserspace();
-    }
-
-    /** Options and output streams shared by the commands that act on the local node's data directory. */
-    public static final class LocalNodeOptions {
-        @Spec(Spec.Target.MIXEE)
-        private @Nullable CommandSpec spec;
-
-        @Option(
-                names = "--data",
-                paramLabel = "DIR",
-                description = "Data directory of the node (env FABRIC_DATA). Default: /var/lib/fabric,"
-                        + " or ~/.local/state/fabric for an unprivileged userspace peer.")
-        private @Nullable Path dataDir;
-
-        LocalNodeStore store() {
-            return new LocalNodeStore(PeerDataDirectory.find(dataDir));
-        }
-
-        LocalNodeStore newUserspaceStore() throws IOException {
-            return new LocalNodeStore(PeerDataDirectory.forUserspaceJoin(dataDir));
-        }
-
-        /** Returns the store of this host's agent, which a manager keeps in a subdirectory. */
-        public LocalNodeStore agentStore() {
-            return new LocalNodeStore(PeerDataDirectory.findAgent(dataDir));
-        }
-
-        PrintWriter out() {
-            return Objects.requireNonNull(spec).commandLine().getOut();
-        }
-
-        PrintWriter err() {
-            return Objects.requireNonNull(spec).commandLine().getErr();
-        }
-
-        public void println(String line) {
-            PrintWriter out = out();
-            out.println(line);
-            out.flush();
-        }
-
-        void progress(String message) {
-            ConsoleLogging.printMessage(err(), Level.INFO, "", message, null);
-        }
     }
 
     public @Command(

@@ -6,7 +6,7 @@ import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.system.OperatingSystem;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.node.EnrollmentClient;

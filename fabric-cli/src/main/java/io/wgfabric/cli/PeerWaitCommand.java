@@ -1,6 +1,7 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Option;
         footer = {"  fabric peer wait && systemctl start nginx", "  fabric peer wait --timeout 10m"})
 final class PeerWaitCommand implements Callable<Integer> {
     @Mixin
-    private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
+    private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
     @Option(
             names = "--timeout",

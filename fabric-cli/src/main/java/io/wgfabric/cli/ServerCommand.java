@@ -18,6 +18,7 @@ import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.cli.support.PeerDataDirectory;
@@ -361,7 +362,7 @@ final class ServerCommand {
             footer = "  fabric server erase --yes")
     static final class EraseCommand implements Callable<Integer> {
         @Mixin
-        private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Option(
                 names = "--yes",

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.nodes.ManagerEndpoints;
 import io.wgfabric.api.nodes.NodeEndpoints;
-import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;

@@ -13,7 +13,6 @@ import io.wgfabric.api.identity.SignInApi.SessionInfo;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.tokens.TokenApi.IssuedToken;
 import io.wgfabric.cli.flows.FlowFormatter;
-import io.wgfabric.cli.identity.OperatorCredentialCommand;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.policy.AccessPolicyCommand;
@@ -209,8 +208,7 @@ public final class ApplyCommand extends AbstractApiCommand {
 
     private Optional<Path> execute(ConfigChangePlan.Step step) throws IOException {
         if (step instanceof ConfigChangePlan.CreateOperatorStep create) {
-            var unused = OperatorCredentialCommand.create(
-                    client.api(), create.name(), create.config(), credentialFile(create));
+            var unused = create.config().create(client.api(), create.name(), credentialFile(create));
             return Optional.of(credentialFile(create));
         }
         if (step instanceof ConfigChangePlan.CreateTokenStep create) {

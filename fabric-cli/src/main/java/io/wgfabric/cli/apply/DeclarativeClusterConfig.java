@@ -1,11 +1,13 @@
 package io.wgfabric.cli.apply;
 
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.dns.DnsName;
 import io.wgfabric.api.dns.DnsUpstream;
 import io.wgfabric.api.identity.IdentityProviderSettings;
 import io.wgfabric.api.identity.JoinRule;
+import io.wgfabric.api.identity.OperatorApi.CreatedOperator;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.TenantName;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
@@ -23,10 +25,12 @@ import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.policy.PolicyFile;
 import io.wgfabric.manager.internal.rest.routing.YamlDocument;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -204,6 +208,28 @@ public record DeclarativeClusterConfig(
             }
         }
 
+        /**
+         * Creates this credential. Writes it to {@code outputFile} unless that is null. Revokes the operator if the
+         * write fails.
+         */
+        public CreatedOperator create(Fabric client, String name, @Nullable Path outputFile) throws IOException {
+            CreatedOperator created = client.operators().create(name, OperatorRole.parse(role), options -> {
+                Optional.ofNullable(tags).ifPresent(limit -> options.tags(limit.toArray(String[]::new)));
+                Optional.ofNullable(owner).ifPresent(options::owner);
+                Optional.ofNullable(toSeconds(ttl)).map(Duration::ofSeconds).ifPresent(options::ttl);
+                Optional.ofNullable(description).ifPresent(options::description);
+            });
+            try {
+                if (outputFile != null) {
+                    AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
+                }
+            } catch (IOException e) {
+                client.operators().revoke(created.id().text());
+                throw e;
+            }
+            return created;
+        }
+
         OperatorConfig withOwner(@Nullable String user) {
             return new OperatorConfig(role, tags, user, ttl, description);
         }
@@ -347,7 +373,7 @@ public record DeclarativeClusterConfig(
         return Json.mapper().valueToTree(value);
     }
 
-    public static @Nullable Long toSeconds(@Nullable String duration) {
+    static @Nullable Long toSeconds(@Nullable String duration) {
         return duration == null ? null : TimeFormat.parseDuration(duration).toSeconds();
     }
 

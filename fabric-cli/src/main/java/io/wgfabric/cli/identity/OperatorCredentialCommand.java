@@ -7,7 +7,6 @@ import io.wgfabric.api.identity.AccessItem;
 import io.wgfabric.api.identity.OperatorApi.CreatedOperator;
 import io.wgfabric.api.identity.OperatorInfo;
 import io.wgfabric.api.identity.OperatorRole;
-import io.wgfabric.cli.apply.DeclarativeClusterConfig;
 import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
@@ -17,16 +16,12 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.OutputFiles;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +129,7 @@ public final class OperatorCredentialCommand {
             if (outputFile != null) {
                 OutputFiles.requireCreatable(outputFile);
             }
-            CreatedOperator created = create(client.api(), name, config, outputFile);
+            CreatedOperator created = config.create(client.api(), name, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text())
                     .put("name", created.name())
@@ -153,31 +148,6 @@ public final class OperatorCredentialCommand {
                     "Created operator " + created.name() + " (" + created.id() + ") with role " + config.summary();
             printer.print(output, () -> summary + ".\n" + instructions + "\n");
         }
-    }
-
-    /**
-     * Creates an operator credential. Writes it to {@code outputFile} unless that is null. Revokes the operator if the
-     * write fails.
-     */
-    public static CreatedOperator create(Fabric client, String name, OperatorConfig config, @Nullable Path outputFile)
-            throws IOException {
-        CreatedOperator created = client.operators().create(name, OperatorRole.parse(config.role()), options -> {
-            Optional.ofNullable(config.tags()).ifPresent(tags -> options.tags(tags.toArray(String[]::new)));
-            Optional.ofNullable(config.owner()).ifPresent(options::owner);
-            Optional.ofNullable(DeclarativeClusterConfig.toSeconds(config.ttl()))
-                    .map(Duration::ofSeconds)
-                    .ifPresent(options::ttl);
-            Optional.ofNullable(config.description()).ifPresent(options::description);
-        });
-        try {
-            if (outputFile != null) {
-                AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
-            }
-        } catch (IOException e) {
-            client.operators().revoke(created.id().text());
-            throw e;
-        }
-        return created;
     }
 
     @Command(

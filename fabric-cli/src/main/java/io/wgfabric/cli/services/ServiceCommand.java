@@ -2,11 +2,11 @@ package io.wgfabric.cli.services;
 
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.cli.PeerCommand;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.LocalNodeOptions;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -91,7 +91,7 @@ public @Command(
             footer = "  fabric service announce orders")
     static final class AnnounceCommand implements Callable<Integer> {
         @Mixin
-        private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(paramLabel = "NAME", description = NAME_DESCRIPTION)
         private String name = "";
@@ -110,7 +110,7 @@ public @Command(
             footer = "  fabric service withdraw orders")
     static final class WithdrawCommand implements Callable<Integer> {
         @Mixin
-        private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(paramLabel = "NAME", description = NAME_DESCRIPTION)
         private String name = "";
