@@ -17,10 +17,8 @@ import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.client.internal.rest.RestClient;
-import io.wgfabric.manager.internal.server.ManagerListener;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,10 +28,10 @@ import org.junit.jupiter.api.Test;
 /** Enforces the module dependency rules. docs/concepts/architecture.md describes the modules. */
 @Tag("slow")
 final class ModuleBoundariesTest {
-    /** The packages of the features, in the modules that are organized by feature. The group is the module. */
-    private static final Pattern FEATURE_PACKAGE = Pattern.compile(
-            "io\\.wgfabric\\.(api|client|core|manager|cli)(?:\\.internal)?\\.(?:audit|cluster|configs|devices|dns|flows|identity"
-                    + "|ipam|keys|managers|mesh|metrics|nodes|policy|routes|services|tenants|tokens)");
+    /** The public packages of the features in {@code fabric-api}. */
+    private static final Pattern API_FEATURE_PACKAGE = Pattern.compile(
+            "io\\.wgfabric\\.api\\.(?:audit|cluster|configs|devices|dns|flows|identity|ipam|keys|mesh|nodes|policy"
+                    + "|routes|services|tenants|tokens)");
 
     private static JavaClasses productionClasses = new ClassFileImporter().importClasses();
 
@@ -188,29 +186,25 @@ final class ModuleBoundariesTest {
                 .check(productionClasses);
     }
 
-    private static DescribedPredicate<JavaClass> featureOf(String module) {
-        return DescribedPredicate.describe("a feature of " + module, type -> {
-            Matcher feature = FEATURE_PACKAGE.matcher(type.getPackageName());
-            return feature.matches() && feature.group(1).equals(module);
-        });
-    }
-
+    /** Every package is a slice of its own, so this finds the cycles within a module too. */
     @Test
     void packagesHaveNoDependencyCycles() {
         SlicesRuleDefinition.slices()
                 .matching("io.wgfabric.(**)")
                 .should()
                 .beFreeOfCycles()
-                // Features use each other, and the registries of their module list them.
-                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.api.."), featureOf("api"))
-                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.client.."), featureOf("client"))
-                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.core.."), featureOf("core"))
-                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.manager.."), featureOf("manager"))
-                .ignoreDependency(JavaClass.Predicates.resideInAPackage("io.wgfabric.cli.."), featureOf("cli"))
-                // The embedded manager loads the service that serves it.
+                // TODO: remove this exemption once the route table of fabric-manager stands above its features.
                 .ignoreDependency(
-                        JavaClass.Predicates.equivalentTo(ManagerListener.class),
-                        JavaClass.Predicates.resideInAnyPackage("io.wgfabric.manager"))
+                        JavaClass.Predicates.resideInAPackage("io.wgfabric.manager.."),
+                        JavaClass.Predicates.resideInAPackage("io.wgfabric.manager.."))
+                // Fabric lists the features, which use the types next to it. Public types cannot change their package.
+                .ignoreDependency(
+                        JavaClass.Predicates.resideInAPackage("io.wgfabric.api.."),
+                        DescribedPredicate.describe(
+                                "a feature of the API",
+                                type -> API_FEATURE_PACKAGE
+                                        .matcher(type.getPackageName())
+                                        .matches()))
                 // An actor is public, but the limits of its fields are not.
                 .ignoreDependency(
                         JavaClass.Predicates.belongToAnyOf(Actor.class),
