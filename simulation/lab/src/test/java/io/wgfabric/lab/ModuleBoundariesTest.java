@@ -193,10 +193,6 @@ final class ModuleBoundariesTest {
                 .matching("io.wgfabric.(**)")
                 .should()
                 .beFreeOfCycles()
-                // TODO: remove this exemption once the route table of fabric-manager stands above its features.
-                .ignoreDependency(
-                        JavaClass.Predicates.resideInAPackage("io.wgfabric.manager.."),
-                        JavaClass.Predicates.resideInAPackage("io.wgfabric.manager.."))
                 // Fabric lists the features, which use the types next to it. Public types cannot change their package.
                 .ignoreDependency(
                         JavaClass.Predicates.resideInAPackage("io.wgfabric.api.."),
