@@ -38,6 +38,13 @@ open module io.wgfabric.api {
             io.wgfabric.core,
             io.wgfabric.manager,
             io.wgfabric.protocol;
+    exports io.wgfabric.api.internal.remedy to
+            io.wgfabric.agent,
+            io.wgfabric.client,
+            io.wgfabric.core,
+            io.wgfabric.manager,
+            io.wgfabric.protocol,
+            io.wgfabric.test;
     exports io.wgfabric.api.internal.requests to
             io.wgfabric.client,
             io.wgfabric.core,

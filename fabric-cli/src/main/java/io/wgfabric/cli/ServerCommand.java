@@ -13,6 +13,7 @@ import io.wgfabric.cli.keys.SealingKeyCommands;
 import io.wgfabric.cli.kubernetes.SyncSecretsCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.mesh.MeshSettingsCommand;
+import io.wgfabric.cli.output.CliRemedyWording;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.AbstractApiCommand;
@@ -92,11 +93,12 @@ final class ServerCommand {
 
     private static ManagerDependencies environment(PrintWriter err, ReplicatedLogFactory replication) {
         return new ManagerDependencies(
-                RestServer.FRONTEND,
-                replication,
-                AgentLauncher::load,
-                InstantSource.system(),
-                message -> ConsoleLogging.printMessage(err, java.util.logging.Level.INFO, "", message, null));
+                        RestServer.FRONTEND,
+                        replication,
+                        AgentLauncher::load,
+                        InstantSource.system(),
+                        message -> ConsoleLogging.printMessage(err, java.util.logging.Level.INFO, "", message, null))
+                .withWording(CliRemedyWording.INSTANCE);
     }
 
     abstract static class ManagerLaunchCommand implements Callable<Integer> {

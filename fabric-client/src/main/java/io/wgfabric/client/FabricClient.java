@@ -4,10 +4,8 @@ import io.wgfabric.api.Fabric;
 import io.wgfabric.client.internal.RestFabric;
 import io.wgfabric.client.internal.identity.CredentialFileConnection;
 import io.wgfabric.client.internal.rest.HttpTransport;
-import io.wgfabric.client.internal.rest.JavaAdvice;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.Objects;
 
 /** Connects to a cluster that runs elsewhere, through the REST API of its managers. */
 public final class FabricClient {
@@ -22,11 +20,6 @@ public final class FabricClient {
      * @throws UncheckedIOException if the file is missing or malformed, now or in a later call
      */
     public static Fabric open(Path credentialFile) {
-        try {
-            return RestFabric.forApplication(new HttpTransport(new CredentialFileConnection(credentialFile)));
-        } catch (UncheckedIOException e) {
-            throw new UncheckedIOException(
-                    JavaAdvice.rewrite(String.valueOf(e.getMessage())), Objects.requireNonNull(e.getCause()));
-        }
+        return RestFabric.forApplication(new HttpTransport(new CredentialFileConnection(credentialFile)));
     }
 }

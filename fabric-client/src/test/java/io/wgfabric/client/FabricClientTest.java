@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricException;
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.remedy.RemedyWording;
 import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.client.internal.RestFabric;
 import io.wgfabric.client.internal.rest.RestClient;
@@ -44,8 +45,8 @@ final class FabricClientTest {
         };
         return new RestFabric(transport, new RestClient.Presenter() {
             @Override
-            public String describe(String error) {
-                return error;
+            public RemedyWording wording() {
+                return RemedyWording.NONE;
             }
 
             @Override

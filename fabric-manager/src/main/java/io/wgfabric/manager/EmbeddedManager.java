@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.RaftRole;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.client.internal.rest.JavaRemedyWording;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
@@ -338,17 +339,18 @@ public final class EmbeddedManager implements AutoCloseable {
 
     private ManagerServer openWithRetry() throws InterruptedException, IOException {
         ManagerDependencies environment = new ManagerDependencies(
-                new ApplicationHttpServer(),
-                replication,
-                AgentLauncher::load,
-                InstantSource.system(),
-                line -> updateStatus(Phase.STARTING, inTermsOfBuilder(line)));
+                        new ApplicationHttpServer(),
+                        replication,
+                        AgentLauncher::load,
+                        InstantSource.system(),
+                        line -> updateStatus(Phase.STARTING, line))
+                .withWording(JavaRemedyWording.INSTANCE);
         long backoffMillis = INITIAL_BACKOFF.toMillis();
         while (!closed) {
             try {
                 return open(environment);
             } catch (IOException | RuntimeException e) {
-                String problem = inTermsOfBuilder(FileErrors.describe(e));
+                String problem = environment.wording().wordFailure(FileErrors.describe(e), e);
                 if (!closed && !retriesStart) {
                     throw new IOException(problem, e);
                 }
@@ -360,13 +362,6 @@ public final class EmbeddedManager implements AutoCloseable {
             }
         }
         throw new InterruptedException();
-    }
-
-    /** Replaces the advice that is meant for a standalone manager. */
-    private static String inTermsOfBuilder(String message) {
-        return message.replace("--replication-port", "replicationPort(…)")
-                .replace("--bind", "bind(…)")
-                .replace("'fabric server run --advertise HOST'", "self(…)");
     }
 
     private ManagerServer open(ManagerDependencies environment) throws IOException {

@@ -24,6 +24,7 @@ import io.wgfabric.api.audit.ChangeEvent;
 import io.wgfabric.api.audit.EventBatch;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.configs.NodeConfig;
 import io.wgfabric.api.devices.GatewayChange;
@@ -178,6 +179,18 @@ abstract class FabricContractTest extends FabricTestBase {
         var peer = new TestPeer("box");
 
         assertEquals(peer.join(fabric).id(), peer.join(fabric).id());
+    }
+
+    @Test
+    void rejectionCarriesItsRemedyAsData() {
+        String node = new TestPeer("box").join(fabric).name().text();
+
+        FabricException error = assertFails(
+                INVALID,
+                "quarantine it with nodes().quarantine(…)",
+                () -> fabric.nodes().setExpiry(node, Duration.ofDays(1)));
+
+        assertEquals(Optional.of(new Remedy("quarantine-node", Map.of("node", "box"))), error.remedy());
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.configs.NodeConfig;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.remedy.RemedyWording;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.NodeEndpoints;
@@ -147,8 +148,8 @@ final class InMemoryFabricTest extends InMemoryFabricTestBase {
         var decoded = new AtomicInteger();
         var checked = new RestFabric(((RestFabric) local).transport(), new RestClient.Presenter() {
             @Override
-            public String describe(String error) {
-                return error;
+            public RemedyWording wording() {
+                return RemedyWording.NONE;
             }
 
             @Override

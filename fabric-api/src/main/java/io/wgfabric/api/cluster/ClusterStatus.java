@@ -3,6 +3,7 @@ package io.wgfabric.api.cluster;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.internal.schema.TextOf;
@@ -141,10 +142,20 @@ public record ClusterStatus(
      * @param offsetMillis how far this manager's clock is ahead of the others (negative if behind); absent until enough
      *     clocks are known
      * @param warning a one-line description of a problem and its fix; absent if there is none
+     * @param remedy that fix as data; absent if the warning alone describes it
      */
     public record ClusterTimeInfo(
             Instant stateTime,
             @Nullable Instant clusterTime,
             @Nullable Long offsetMillis,
-            @Nullable String warning) {}
+            @Nullable String warning,
+            @Nullable Remedy remedy) {
+        public ClusterTimeInfo(
+                Instant stateTime,
+                @Nullable Instant clusterTime,
+                @Nullable Long offsetMillis,
+                @Nullable String warning) {
+            this(stateTime, clusterTime, offsetMillis, warning, null);
+        }
+    }
 }

@@ -13,6 +13,9 @@ import java.util.stream.Collectors;
  * <p>The state stores only a message's code and arguments, so its wording can change in any release. The name of a
  * constant and the order of its arguments are a stored format: changing either, or using another code for the same
  * outcome, needs a new feature level.
+ *
+ * <p>A text names no command, option or method, because every interface shows it. If {@code MessageRemedies} gives it a
+ * remedy, an interface appends its own words, so the text must end with what to do. A text need not use all arguments.
  */
 public enum MessageCode {
     // General
@@ -21,40 +24,37 @@ public enum MessageCode {
     NONE("none"),
 
     // Names
-    NAME_RESERVED("the name %s is reserved because it is a special host name, a number or a node ID; choose"
-            + " another (for a joining node, with --name)"),
-    NAME_NOT_APPROVED("a name that a node chose for itself must be approved first (an ephemeral node needs 'fabric"
-            + " token create --name' instead); check each node with 'fabric node show', then remove it or run:"
-            + " fabric node approve %s"),
-    HINT_IMPORT_UNDER_OTHER_NAME("import the device under another name, then use 'fabric node rename'"),
+    NAME_RESERVED("the name %s is reserved because it is a special host name, a number or a node ID; choose another"),
+    NAME_NOT_APPROVED("a name that a node chose for itself must be approved first (an ephemeral node needs a token for "
+            + "its name instead); check each node (%s), then remove it or approve it"),
+    HINT_IMPORT_UNDER_OTHER_NAME("import the device under another name, then rename it"),
     NAME_PROTECTED(
             "the name %s is protected because an operator has assigned it or the cluster's configuration refers to it; %s"),
-    HINT_ASK_FOR_NAMED_TOKEN(
-            "choose another name, or ask for a token for this one: fabric token create --role %s --name %s"),
+    HINT_ASK_FOR_NAMED_TOKEN("choose another name, or ask for a token for this one"),
 
     // Users
-    USER_NOT_FOUND("user not found; see 'fabric user list'"),
+    USER_NOT_FOUND("user not found"),
     USER_NAME_INVALID(
             "a user name must be 1 to %s printable ASCII characters without spaces, and must not look like a user ID"),
-    USER_NAME_TAKEN("the name %s belongs to another user; rename that user first with 'fabric user rename'"),
+    USER_NAME_TAKEN("the name %s belongs to another user; rename that user first"),
     USER_GROUPS_INVALID("a user can be in at most %s groups, each named with 1 to 256 printable characters"),
-    USER_LIMIT_REACHED("the cluster has reached its limit of %s users; remove one with 'fabric user remove'"),
-    USER_NOT_LOCAL(
-            "user %s belongs to the identity provider, which decides the groups; the user adds nodes with 'fabric peer join --login'"),
-    USER_IS_REMOVED(
-            "user %s was removed from this cluster; an admin can allow the user again with: fabric user restore %s"),
-    USER_IS_SUSPENDED("user %s is suspended; an admin can end that with: fabric user resume %s"),
+    USER_LIMIT_REACHED("the cluster has reached its limit of %s users; remove one"),
+    USER_NOT_LOCAL("user %s belongs to the identity provider, which decides the groups; the user adds nodes by signing"
+            + " in"),
+    USER_IS_REMOVED("user %s was removed from this cluster; an admin can allow the user again"),
+    USER_IS_SUSPENDED("user %s is suspended; an admin can end that"),
 
     USER_NAME_NOT_APPROVED(
-            "a name that a user may have chosen must be approved first; check the subject with 'fabric user"
-                    + " show', then run: fabric user approve %s"),
+            "a name that a user may have chosen must be approved first; check the subject of %s, then approve "
+                    + "the name"),
     USER_OF_OTHER_PROVIDER(
-            "user %s belongs to %s, which is not the cluster's identity provider; see 'fabric user link'"),
+            "user %s belongs to %s, which is not the cluster's identity provider; an admin can link the user to"
+                    + " a new account"),
     USER_CONFIRMATION_LAPSED("the identity provider has not confirmed user %s since %s, which is longer than"
             + " signIn.maxUnconfirmed allows; sign in again, or wait until the provider is back"),
     USER_CHECKS_FAILING("the identity provider does not confirm the user; access ends at %s"),
     USER_IN_GRACE_PERIOD("access ends at %s unless the user signs in again"),
-    USER_IS_UNCONFIRMED("user %s is unconfirmed; see 'fabric user list'"),
+    USER_IS_UNCONFIRMED("user %s is unconfirmed"),
     USER_ACCOUNT_REPLACED(
             "this account no longer belongs to user %s, who was linked to another one; sign in with that"),
     USER_LACKS_ROLE("user %s no longer has the role %s"),
@@ -70,11 +70,10 @@ public enum MessageCode {
             "a node of the workload %s is quarantined; an operator must release or remove it before another can join"),
     REMOVAL_OF_QUARANTINED_NODE("node %s is quarantined, so only an operator can remove it"),
     OWNER_CHANGED("its owner was changed"),
-    NODE_HAS_NO_SIGN_IN("node %s has no sign-in that could expire; to end its access, use 'fabric node quarantine'"),
-    DEVICE_HAS_NO_SIGN_IN("device %s has no sign-in that could expire; to set its lifetime, use 'fabric device renew'"),
+    NODE_HAS_NO_SIGN_IN("node %s has no sign-in that could expire; to end its access, quarantine it"),
+    DEVICE_HAS_NO_SIGN_IN("device %s has no sign-in that could expire; to set its lifetime, renew it"),
     NODE_EXPIRY_INVALID("a sign-in can last at most as long as signIn.nodes.expiry, which is %s seconds"),
-    DEVICE_HAS_SIGN_IN(
-            "device %s expires with the sign-in of its owner; to extend that, run: fabric node set-expiry %s DURATION"),
+    DEVICE_HAS_SIGN_IN("device %s expires with the sign-in of its owner; to extend that, set its expiry"),
     USER_NODES_DISABLED("users of this identity provider cannot own nodes; an admin must set signIn.nodes"),
     USER_NOT_CONFIRMED(
             "the identity provider no longer confirms user %s, because the account is disabled or its session has ended"),
@@ -92,7 +91,7 @@ public enum MessageCode {
     OWNER_INVALID("only peers and devices can have an owner, and groups need an owner"),
     OWNER_OF_MANAGER("manager %s cannot have an owner, because the cluster must not depend on one user's access"),
     SIGN_IN_EXPIRED("the sign-in of its owner %s has expired"),
-    NODE_IS_EXPIRED("node %s has expired; its owner must run 'fabric peer login' on it"),
+    NODE_IS_EXPIRED("node %s has expired, so its owner must sign in again"),
     NOT_EXPIRED("it has not expired, or its expiry has changed"),
     WITH_OWNER("%s, owner %s"),
 
@@ -130,8 +129,9 @@ public enum MessageCode {
             "group:%s selects the users in a group of your identity provider, and not the list in this policy;"
                     + " write %s for the list, or rename the list"),
     POLICY_SELF_AS_SOURCE("'self' is valid only in 'to'; write user:* for every node that has an owner"),
-    POLICY_SELF_OF_TENANT("'self' can never match, because the nodes of tenants have no owner;"
-            + " set the rules within a tenant with 'fabric tenant set-policy'"),
+    POLICY_SELF_OF_TENANT(
+            "'self' can never match, because the nodes of tenants have no owner; set the rules within a tenant "
+                    + "in its own policy"),
     POLICY_SELECTOR_MISMATCH("%s can never match; write %s"),
     POLICY_RULE_INCOMPLETE("a rule must have a source and a destination; use * for all nodes"),
     POLICY_INTERNET_AS_SOURCE(
@@ -153,14 +153,14 @@ public enum MessageCode {
     POOL_OVERLAPS_METADATA("%s overlaps the cloud metadata range %s; choose another pool"),
     POOL_OVERLAPS_ROUTE("%s overlaps the approved subnet route %s"),
     POOL_ADDED("the cluster has %s pools"),
-    POOL_NOT_FOUND("%s is not an address pool; see 'fabric ipam list'"),
+    POOL_NOT_FOUND("%s is not an address pool"),
     POOL_IN_USE("cannot remove pool %s: %s"),
     POOL_IS_LAST("cannot remove the last pool; add another one first"),
     POOL_REMOVED("remaining pools %s"),
     POOL_USED_BY_DEVICE("device %s has an address in it; remove the device first"),
     POOL_USED_BY_NODE("node %s has an address in it; remove the node first"),
-    POOL_USED_BY_HUB("hub %s advertises no other pool; run 'fabric peer advertise-routes hub' on it"),
-    POOL_USED_BY_RESERVATION("address %s is reserved; release it with 'fabric ipam release %s'"),
+    POOL_USED_BY_HUB("hub %s advertises no other pool, so it must advertise itself as a hub again"),
+    POOL_USED_BY_RESERVATION("address %s is reserved; release it"),
     POOL_USED_BY_GATEWAYS("devices reach the gateways at %s; remove all devices first"),
     ADDRESS_HELD_BY_TOKEN("address %s is reserved for token %s; revoke the token first"),
     POOL_COUNT_INVALID("a cluster has 1 to %s address pools"),
@@ -169,21 +169,20 @@ public enum MessageCode {
     POOL_SIZE_INVALID("pool %s must be between a /%s and a /%s"),
     POOL_NOT_UNIQUE_LOCAL("pool %s must be a unique local prefix of fd00::/8, between a /%s and a /%s"),
     POOLS_OVERLAP("pools %s and %s overlap"),
-    ADDRESS_RESERVED_FOR_OTHER_NODE(
-            "address %s is reserved for node %s; release it first with 'fabric ipam release %s'"),
+    ADDRESS_RESERVED_FOR_OTHER_NODE("address %s is reserved for node %s; release it first"),
     ADDRESS_OF_TOKEN_UNAVAILABLE("the token's address %s is in use or reserved; ask an operator for another token"),
     ADDRESS_IN_USE("address %s belongs to node %s; choose another"),
-    NODE_HAS_RESERVATION("address %s is already reserved for node %s; release it first with 'fabric ipam release %s'"),
+    NODE_HAS_RESERVATION("address %s is already reserved for node %s; release it first"),
     RESERVATION_LIMIT_REACHED("the cluster has reached its limit of %s reserved addresses"),
     ADDRESS_RESERVED("for node %s"),
     RELEASE_BLOCKED_BY_GATEWAYS("cannot release address %s: agentless devices use it to reach the cluster"),
     RESERVATION_RELEASED("it was reserved for node %s"),
     RELEASE_BLOCKED_BY_NODE("address %s belongs to node %s; remove the node to free it"),
     RELEASE_BLOCKED_BY_TOKEN("address %s is reserved for token %s; revoke the token to free it"),
-    ADDRESS_NOT_RESERVED("cannot release address %s: it is not reserved; see 'fabric ipam list'"),
+    ADDRESS_NOT_RESERVED("cannot release address %s: it is not reserved"),
     COOLDOWN_SKIPPED("skipped the cooldown until %s"),
     ADDRESS_NOT_ASSIGNABLE("address %s is the network or broadcast address of its pool; choose another"),
-    ADDRESS_OUTSIDE_POOLS("address %s is not in any address pool; see 'fabric ipam list'"),
+    ADDRESS_OUTSIDE_POOLS("address %s is not in any address pool"),
     ADDRESS_UNAVAILABLE_RESERVED("address %s is reserved for node %s; choose another"),
     ADDRESS_UNAVAILABLE_HELD("address %s is reserved for token %s until %s; choose another"),
     ADDRESS_IN_COOLDOWN("address %s was recently released and cannot be reused until %s; choose another"),
@@ -193,24 +192,27 @@ public enum MessageCode {
     GATEWAY_LIMIT_REACHED(
             "a cluster can have at most %s gateways (nodes that agentless devices, such as phones, connect to)"),
     GATEWAYS_CHANGED_CONCURRENTLY("another request changed the settings for agentless devices; retry this request"),
-    GATEWAY_NOT_HUB("agentless devices, such as phones, can connect only through a hub (a node that forwards traffic);"
-            + " run 'fabric node hub %s' first"),
-    GATEWAY_PORT_CONFLICT("devices need UDP port %s, which node %s uses for its own tunnels; run 'fabric peer set-port"
-            + " PORT' on that node with a free port"),
-    GATEWAYS_NEED_IPV4("an IPv4-only device cannot use gateways whose endpoint or DNS server is an IPv6 address;"
-            + " see 'fabric device gateways'"),
+    GATEWAY_NOT_HUB("agentless devices, such as phones, can connect only through a hub (a node that forwards traffic); "
+            + "first make %s a hub"),
+    GATEWAY_PORT_CONFLICT(
+            "devices need UDP port %s, which node %s uses for its own tunnels; move that node to a free port"),
+    GATEWAYS_NEED_IPV4("an IPv4-only device cannot use gateways whose endpoint or DNS server is an IPv6 address"),
     DEVICE_ROUTE_NEEDS_IPV6("an IPv4-only device cannot route an IPv6 subnet; specify only IPv4 subnets"),
-    GATEWAY_CHANGE_NEEDS_FORCE("%s. To proceed anyway, run 'fabric device gateways %s --port %s --force'"),
+    GATEWAY_CHANGE_NEEDS_FORCE("%s. To proceed anyway, force the change of the gateways"),
     GATEWAY_REPLACEMENT_NEEDS_QUARANTINE(
-            "%s. To keep the role for a new manager of the same name, run 'fabric node quarantine %s' first,"
-                    + " then remove it"),
+            "%s. To keep the role for a new manager of the same name, remove %s only after you have quarantined"
+                    + " it"),
     SEALING_KEY_OUTDATED("the key that encrypts the cluster's secrets was just rotated; retry the request"),
     SEALED_KEY_LENGTH_INVALID("an encrypted WireGuard key must be 1 to %s bytes long"),
-    GATEWAY_ADDRESSES_EXHAUSTED("no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'"),
+    GATEWAY_ADDRESSES_EXHAUSTED("no address is free for the gateways; add a pool"),
     DEVICE_OPTIONS_NEED_OPERATOR(
             "choosing an agentless device's routes or addresses requires an operator credential, not a join token"),
-    GATEWAY_MISSING("the cluster has no gateway node for WireGuard clients to connect to; set one with 'fabric"
-            + " device gateways NODE'"),
+    GATEWAY_MISSING("the cluster has no gateway node for WireGuard clients to connect to; set one"),
+    GATEWAY_NOT_FOUND("gateway node not found"),
+    GATEWAY_NOT_EXIT_NODE(
+            "the device connects through %s, which is not an exit node; it must advertise the default routes,"
+                    + " and an operator must approve them"),
+    DEVICE_IMPORTED_DIFFERENTLY("device %s was imported with different settings; to import it again, first remove it"),
     DEVICE_KEY_TAKEN("the cluster already uses the given public key; specify the device's own public key"),
     DEVICE_NAME_TAKEN("the name %s is in use; choose another, or remove its owner first"),
     DEVICE_LIMIT_REACHED("the cluster has reached its limit of %s agentless devices (plain WireGuard clients)"),
@@ -233,7 +235,7 @@ public enum MessageCode {
     SERVER_IMPORTED("%s at %s, key %s, pools %s, routes %s, %s devices"),
 
     // The cluster
-    CLUSTER_EXISTS("cluster %s is already initialized; start it with 'fabric server run'"),
+    CLUSTER_EXISTS("cluster %s is already initialized; start its manager"),
     CLUSTER_CREATED("pools %s"),
     RECOVERY_EPOCH_INVALID(
             "cannot recover the cluster from epoch %s to %s: a recovery must increase the epoch by 1 to %s"),
@@ -255,21 +257,20 @@ public enum MessageCode {
     LEVEL_ALREADY_REACHED("the requested feature level is already enabled in this cluster"),
     LEVEL_BLOCKED_BY_MANAGERS("upgrade the managers %s first"),
     LEVEL_RAISED("from level %s"),
-    CLUSTER_MISSING("there is no cluster yet: fabric server init"),
+    CLUSTER_MISSING("there is no cluster yet; create one"),
     MANAGER_NEEDS_ADMIN("only an admin can admit managers, because managers hold the cluster's keys"),
     PERMISSION_DENIED("permission denied: this credential is not allowed to perform this operation"),
     REQUESTS_REJECTED("rejected requests: %s"),
 
     // DNS
     DNS_DOMAIN_INVALID("invalid domain: expected a name such as fabric.internal, of at most 128 characters"),
-    DNS_RECORD_NOT_FOUND("DNS record %s not found; see 'fabric dns list'"),
-    DNS_TARGET_NOT_FOUND("no node or service named %s exists; see 'fabric dns list'"),
+    DNS_RECORD_NOT_FOUND("DNS record %s not found"),
+    DNS_TARGET_NOT_FOUND("no node or service named %s exists"),
     DNS_RECORD_LIMIT_REACHED("the cluster has reached its limit of %s DNS records"),
-    DNS_RECORDS_TOO_LONG("the DNS records would exceed %s characters in total; remove some with 'fabric dns remove'"),
+    DNS_RECORDS_TOO_LONG("the DNS records would exceed %s characters in total; remove some"),
     DNS_UPSTREAM_LIMIT_REACHED(
-            "the cluster has reached its limit of %s private domains (domains with their own DNS servers);"
-                    + " see 'fabric dns list'"),
-    SERVICE_NOT_FOUND("service %s not found; see 'fabric service list'"),
+            "the cluster has reached its limit of %s private domains (domains with their own DNS servers)"),
+    SERVICE_NOT_FOUND("service %s not found"),
     SERVICE_LIMIT_REACHED("the cluster has reached its limit of %s services"),
     DNS_NAME_BELONGS_TO_NODE("the name %s belongs to node %s; choose another, or rename or remove that node"),
 
@@ -280,20 +281,24 @@ public enum MessageCode {
     PENDING_WITH_PROTECTED_NAME(
             "pending approval; an earlier node had its name, or a policy, reservation or DNS record refers to it"),
     PENDING("pending approval"),
-    JOIN_NEEDS_TOKEN("a join token is required; create one with 'fabric token create'"),
+    JOIN_NEEDS_TOKEN("a join token is required; create one"),
     JOIN_TOKEN_MISMATCH("the token in the request differs from the token used to authenticate"),
     JOIN_SERVICES_INVALID("a manager must specify its API and Raft addresses, and other nodes must omit them"),
     MANAGER_LIMIT_REACHED("the cluster has reached its limit of %s managers; remove one first"),
     NODE_EXISTS("this node is already a member of the cluster"),
     KEY_BELONGS_TO_NODE("this WireGuard key belongs to another node; each node must generate its own keys"),
     NODE_LIMIT_REACHED("the cluster has reached its limit of %s nodes"),
-    ADDRESSES_EXHAUSTED("no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes"),
-    NODE_NOT_FOUND("node %s not found; see 'fabric node list'"),
-    APPROVAL_OF_QUARANTINED_NODE("node %s is quarantined, not pending approval; use 'fabric node release'"),
+    ADDRESSES_EXHAUSTED("no %s address is free%s; remove nodes, or add a pool"),
+    NODE_NOT_FOUND("node %s not found"),
+    NO_SUCH_NODE("node not found"),
+    NO_NODE_MATCHES("no node matches %s"),
+    NAME_OF_SERVICE("%s is a service, not a node; name one of its replicas"),
+    NAME_OF_DNS_RECORD("%s is a DNS record, not a node; name its target"),
+    APPROVAL_OF_QUARANTINED_NODE("node %s is quarantined, not pending approval; release it"),
     NODE_NOT_PENDING("node %s is not pending approval"),
     APPROVED("approved"),
     NODE_SERVICES_INVALID("API and Raft addresses are required for a manager and not allowed for a peer"),
-    NODE_PORT_USED_BY_DEVICES("gateway %s listens for devices on port %s; choose another with 'fabric peer set-port'"),
+    NODE_PORT_USED_BY_DEVICES("gateway %s listens for devices on port %s; choose another"),
     ENDPOINTS_UPDATED("endpoints %s"),
     NODE_NEEDS_IPV6("node %s has no IPv4 address; enable IPv6 on its host"),
     USABLE_ADDRESSES_CHANGED("usable addresses %s"),
@@ -304,25 +309,23 @@ public enum MessageCode {
     EPHEMERAL_NODE_OFFLINE("ephemeral node offline for %s s"),
     EPHEMERAL_NODE_REPLACED("ephemeral node replaced by a new node"),
     MANAGER_REPLACED("replaced by a new manager after losing its data directory"),
-    RENEWAL_OF_MANAGER("manager %s renews its own certificate when it starts; start it with 'fabric server run'"),
+    RENEWAL_OF_MANAGER("manager %s renews its own certificate when it starts; start it"),
     RENEWAL_WITHOUT_AGENT("node %s runs no agent, so it has no certificate and never needs to be readmitted"),
-    RENEWAL_OF_PENDING_NODE("node %s is pending approval; approve it with 'fabric node approve'"),
-    RENEWAL_OF_QUARANTINED_NODE("node %s is quarantined; release it with 'fabric node release'"),
+    RENEWAL_OF_PENDING_NODE("node %s is pending approval; approve it"),
+    RENEWAL_OF_QUARANTINED_NODE("node %s is quarantined; release it"),
     RENEWED("renewed"),
-    NODE_NOT_DEVICE("%s is not a device; see 'fabric device list'"),
+    NODE_NOT_DEVICE("%s is not a device"),
     DEVICE_EXPIRED("device %s has expired; add it again"),
     NODE_NAME_UNCHANGED("already named %s"),
     RENAME_BLOCKED_BY_RESERVATION(
-            "cannot rename the node: address %s is reserved for a future node named %s; release it first"
-                    + " with 'fabric ipam release %s'"),
+            "cannot rename the node: address %s is reserved for a future node named %s; release it first"),
     NAME_LOOKS_LIKE_ID("the name %s has the format of a node ID; choose another"),
     NAME_RESERVED_FOR_GATEWAYS("the name %s is reserved; choose another"),
-    NAME_USED_BY_DNS_RECORD("the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'"),
-    NAME_USED_BY_SERVICE("the name %s belongs to a service; choose another, or see 'fabric service list'"),
+    NAME_USED_BY_DNS_RECORD("the name %s is used by a DNS record; remove it first"),
+    NAME_USED_BY_SERVICE("the name %s belongs to a service; choose another"),
     NAME_OF_TOKEN_IN_USE("the token is for the name %s, which a node still has; give replicas a token without a name,"
             + " or retry once that node is removed or, if it is ephemeral and has used this token, offline"),
-    NAME_USED_BY_NODE(
-            "the name %s belongs to another node; choose a different one with --name, or remove that node first"),
+    NAME_USED_BY_NODE("the name %s belongs to another node; remove that node first, or choose a different name"),
     REASON_TOO_LONG("the reason must be at most %s characters long"),
     SUFFIX_BEFORE(" before %s"),
 
@@ -335,7 +338,7 @@ public enum MessageCode {
     QUARANTINED_UNTIL("%s; until %s"),
     NODES_QUARANTINED("quarantined %s nodes%s"),
     SUFFIX_LAST_MANAGER_SKIPPED(", but not the last manager"),
-    RELEASE_OF_PENDING_NODE("node %s is pending approval, not quarantined; use 'fabric node approve'"),
+    RELEASE_OF_PENDING_NODE("node %s is pending approval, not quarantined; approve it"),
     NODE_NOT_QUARANTINED("node %s is not quarantined"),
     RELEASED("released"),
     QUARANTINE_NOT_EXPIRED("node %s has no quarantine that expired at %s"),
@@ -373,11 +376,8 @@ public enum MessageCode {
             "cannot rotate the sealing key: the cluster's secrets do not match the request; retry"),
     MANAGERS_CHANGED_CONCURRENTLY("the set of managers changed during the rotation; retry the request"),
     SEALING_KEY_ROTATED("for %s managers"),
-    SIGNING_ROTATION_IN_PROGRESS(
-            "the rotation from key %s is still in progress; see 'fabric key list', and finish it with"
-                    + " 'fabric key retire'"),
-    SIGNING_ROTATIONS_CONFLICT(
-            "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'"),
+    SIGNING_ROTATION_IN_PROGRESS("the rotation from key %s is still in progress; finish it by retiring that key"),
+    SIGNING_ROTATIONS_CONFLICT("the CA and the netmap signing key cannot be rotated at the same time"),
     SIGNING_KEY_LENGTH_INVALID("the public and private parts of a signing key must each be 1 to %s bytes long"),
     SIGNING_CERTIFICATES_INVALID("a new CA key requires two certificates; other signing keys must have none"),
     NETMAP_KEY_CHANGED_CONCURRENTLY("the netmap signing key was rotated concurrently; retry the request"),
@@ -386,8 +386,7 @@ public enum MessageCode {
     SIGNING_KEY_RETIRED("retired"),
     SIGNING_KEY_RETIRED_WITH_TOKENS("retired the previous signing key and revoked %s join tokens"),
     SIGNING_KEY_VERSIONS_MISMATCH(
-            "the request does not match the current signing key versions (active %s, oldest %s, newest %s);"
-                    + " see 'fabric key list'"),
+            "the request does not match the current signing key versions (active %s, oldest %s, newest %s)"),
 
     // Operators and sign-in
     OPERATOR_NAME_INVALID("an operator name must be 1 to %s printable characters without spaces"),
@@ -397,8 +396,9 @@ public enum MessageCode {
     CLIENT_SECRET_MISSING(
             "no client secret is stored for this issuer, CA and client; supply one, or omit clientAuthMethod"),
     CLIENT_SECRET_LENGTH_INVALID("the encrypted client secret is empty or too long"),
-    OPERATOR_NOT_FOUND("operator %s not found; see 'fabric operator list'"),
-    LAST_ADMIN("%s is the last admin; create another one first: fabric operator create NAME --role admin"),
+    OPERATOR_NOT_FOUND("operator %s not found"),
+    NO_SUCH_OPERATOR("operator not found"),
+    LAST_ADMIN("%s is the last admin; create another one first"),
 
     // Routes and hubs
     ROUTE_DIVERTS_INTERNET("route %s would divert the internet traffic of every node; use an exit node instead"),
@@ -406,12 +406,11 @@ public enum MessageCode {
     ROUTE_NEEDS_ADMIN("only an admin can approve route %s, because it diverts the traffic to %s"),
     DESTINATION_PUBLIC("public addresses"),
     DESTINATION_METADATA("a cloud metadata service"),
-    TOPOLOGY_NEEDS_HUB("the hub-and-spoke topology needs at least one hub; choose one with 'fabric node hub'"),
+    TOPOLOGY_NEEDS_HUB("the hub-and-spoke topology needs at least one hub; choose one"),
 
     MESH_SETTINGS_CHANGED("the mesh settings have changed since you read them; check them and try again"),
     HUB_LACKS_ENDPOINT("node %s cannot be a hub because it advertises no endpoint"),
-    HUB_LACKS_CONSENT(
-            "node %s does not advertise itself as a hub; run 'fabric peer advertise-routes hub' on that node"),
+    HUB_LACKS_CONSENT("node %s must first advertise itself as a hub"),
     HUB_ENABLED("hub role enabled"),
     HUB_DISABLED("hub role disabled"),
     HUB_BYPASSED("the agent on this hub is not responding, so nodes send their traffic through other hubs"),
@@ -420,29 +419,31 @@ public enum MessageCode {
     ROUTES_ADVERTISED("advertises %s"),
     ROUTE_LIMIT_REACHED("a node can advertise at most %s routes"),
     ROUTE_TAG_LIMIT_REACHED("at most %s tags can have approved routes"),
-    ROUTE_APPROVED_BY_TAG("route %s is approved for the tag %s, which node %s has; remove the tag from the node,"
-            + " or the route from the tag with 'fabric node tag-routes'"),
+    ROUTE_APPROVED_BY_TAG(
+            "route %s is approved for the tag %s, which node %s has; remove the tag from the node, or the route"
+                    + " from the tag"),
     ROUTE_DUPLICATED("the list of routes contains a duplicate"),
     ROUTE_OVERLAPS_POOL("%s overlaps with the cluster's pool %s"),
     DEVICE_AS_EXIT_NODE(
             "an agentless device (a plain WireGuard client) cannot be an exit node; choose a node that runs the agent"),
-    ROUTE_IS_POOL("%s is the cluster's address pool, not a subnet route; to let %s forward cluster traffic, run"
-            + " 'fabric node hub %s'"),
+    ROUTE_IS_POOL("%s is the cluster's address pool, not a subnet route; to let %s forward cluster traffic, make it a"
+            + " hub"),
     ROUTE_NOT_ADVERTISED("node %s does not advertise %s; it advertises %s"),
-    ROUTES_OVERLAP("route %s overlaps with route %s of node %s; if both lead to the same hosts, approve the new"
-            + " route with --standby; otherwise renumber one of the subnets"),
+    ROUTES_OVERLAP("route %s overlaps with route %s of node %s; renumber one of the subnets or, if both lead to the "
+            + "same hosts, approve the new route as a standby"),
     ROUTER_NOT_STANDBY("cannot fail over subnet %s to this node: it is not an approved standby router for that subnet"),
     ROUTER_ACTIVATED("active router for %s"),
     DESTINATION_DNS_SERVER("the DNS server of %s"),
     DESTINATION_UNDERLAY("the underlay address of node %s"),
 
     // Tenants
-    TENANT_NOT_FOUND("tenant %s does not exist; see 'fabric tenant list'"),
+    TENANT_NOT_FOUND("tenant %s does not exist"),
     TENANT_EXISTS("the tenant already exists"),
     TENANT_REMOVED("its tenant was removed"),
     TENANT_LIMIT_REACHED("the cluster has reached its limit of %s tenants; remove one first"),
-    TENANT_NEEDS_POLICY("a cluster with tenants needs an access policy, because nodes filter no traffic without one;"
-            + " set a policy with the rules for your own nodes: fabric policy set FILE"),
+    TENANT_NEEDS_POLICY(
+            "a cluster with tenants needs an access policy, because nodes filter no traffic without one; write "
+                    + "the rules for your own nodes, and set that policy"),
     TENANT_SUBDOMAIN_IN_USE("a tenant cannot share the subdomain %s with DNS records or an upstream DNS server,"
             + " because its nodes have their names there; choose another name"),
     TENANT_POLICY_INVALID("the policy of a tenant can have only rules, with at most %s selectors in all,"
@@ -452,8 +453,9 @@ public enum MessageCode {
                     + " use a node without a tenant for that"),
     NAME_IN_OTHER_TENANT("the name %s is not in the node's tenant, which only its join token can set;"
             + " use a name without a dot"),
-    POLICY_BETWEEN_TENANTS("only one of 'from' and 'to' can select the nodes of tenants, because tenants are isolated"
-            + " from each other; set the rules within a tenant with 'fabric tenant set-policy'"),
+    POLICY_BETWEEN_TENANTS(
+            "only one of 'from' and 'to' can select the nodes of tenants, because tenants are isolated from "
+                    + "each other; set the rules within a tenant in its own policy"),
 
     // Join tokens
     TOKEN_EXPIRY_IN_PAST("the token's expiry time is in the past"),
@@ -469,15 +471,15 @@ public enum MessageCode {
                     + " it joins; use a single-use token with a short TTL instead"),
     DEVICE_TOKEN_EPHEMERAL("a device sends no heartbeats, so it cannot be ephemeral"),
     TOKEN_GRACE_INVALID("an offline grace period requires an ephemeral token and a value from %s seconds to %s days"),
-    TOKEN_ADDRESS_NEEDS_SINGLE_USE("a token with a fixed address must be single-use; use --uses 1"),
-    TOKEN_NOT_FOUND("token %s not found; see 'fabric token list'"),
+    TOKEN_ADDRESS_NEEDS_SINGLE_USE("a token with a fixed address must be single-use"),
+    TOKEN_NOT_FOUND("token %s not found"),
     JOIN_TOKEN_NOT_FOUND("token %s not found in this cluster; ask an operator for a new one"),
     TOKEN_REVOKED("token %s was revoked%s"),
     TOKEN_EXPIRED("token %s expired at %s%s"),
     TOKEN_USED_UP("token %s has reached its usage limit of %s%s"),
     TOKEN_NOT_YET_VALID("token %s is not valid until %s"),
     TOKEN_WRONG_ROLE("token %s is for role %s, not %s%s"),
-    SUFFIX_ASK_FOR_TOKEN("; ask for a new one: fabric token create --role %s");
+    SUFFIX_ASK_FOR_TOKEN("; ask for a new one");
 
     private static final Map<String, MessageCode> BY_CODE =
             Arrays.stream(values()).collect(Collectors.toMap(MessageCode::code, value -> value));

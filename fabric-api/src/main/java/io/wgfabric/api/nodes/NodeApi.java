@@ -1,5 +1,6 @@
 package io.wgfabric.api.nodes;
 
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.internal.ClusterLimits;
 import java.time.Duration;
 import java.util.Collection;
@@ -113,8 +114,18 @@ public interface NodeApi {
      *
      * @param feature the kind of feature, such as {@code gateway}, {@code routes} or {@code policy}
      * @param problem what does not work
-     * @param remedy how to repair it
+     * @param remedy how to repair it, in general words
      * @param certain whether the cluster still needs the feature; otherwise it may have been given up on purpose
+     * @param remedyData the remedy as data; absent if the manager is too old to report it
      */
-    record Outage(String feature, String problem, String remedy, boolean certain) {}
+    record Outage(
+            String feature,
+            String problem,
+            String remedy,
+            boolean certain,
+            @Nullable Remedy remedyData) {
+        public Outage(String feature, String problem, String remedy, boolean certain) {
+            this(feature, problem, remedy, certain, null);
+        }
+    }
 }

@@ -43,7 +43,7 @@ public record NodePublicKeys(
     public void requireValidForAgent(NodeRole role) {
         if (role == NodeRole.DEVICE) {
             throw new IllegalArgumentException(
-                    "an agent cannot join with the role 'device'; use 'fabric device add' to add a device");
+                    "an agent cannot join with the role 'device'; add a device instead of joining it");
         }
         if (main.equals(spare)) {
             throw new IllegalArgumentException(

@@ -6,6 +6,7 @@ import io.wgfabric.api.cluster.ClusterStatus;
 import io.wgfabric.api.cluster.ClusterStatus.ManagerInfo;
 import io.wgfabric.api.cluster.ClusterStatus.RaftInfo;
 import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.cli.output.CliRemedyWording;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
@@ -45,8 +46,12 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         appendField(out, "Feature level", status.featureLevel() + upgradeHint(managers));
         appendField(out, "Epoch", status.epoch());
         appendField(out, "Sealing key", "generation " + status.sealingGeneration());
-        if (status.time().warning() != null) {
-            appendField(out, "Time", status.time().warning());
+        String timeWarning = status.time().warning();
+        if (timeWarning != null) {
+            appendField(
+                    out,
+                    "Time",
+                    CliRemedyWording.INSTANCE.word(timeWarning, status.time().remedy()));
         }
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();
         appendField(out, "Digest", text(status.digest()) + digestRevision);

@@ -1,5 +1,6 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.cli.output.CliRemedyWording;
 import io.wgfabric.manager.internal.cluster.ClusterIssue;
 
 /** The result of one diagnostic check. The remedy is a suggested fix, or empty if none is needed. */
@@ -35,8 +36,12 @@ public record DiagnosticResult(String check, Severity severity, String message, 
     }
 
     static DiagnosticResult of(ClusterIssue issue) {
-        return new DiagnosticResult(
-                issue.check(), issue.critical() ? Severity.FAILED : Severity.WARNING, issue.message(), issue.remedy());
+        Severity severity = issue.critical() ? Severity.FAILED : Severity.WARNING;
+        var wording = CliRemedyWording.INSTANCE;
+        return issue.remedy().isEmpty()
+                ? new DiagnosticResult(issue.check(), severity, wording.word(issue.message(), issue.remedyData()), "")
+                : new DiagnosticResult(
+                        issue.check(), severity, issue.message(), wording.word(issue.remedy(), issue.remedyData()));
     }
 
     public String summary() {

@@ -1,6 +1,7 @@
 package io.wgfabric.cli.identity;
 
 import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.CliContextStore;
@@ -67,7 +68,7 @@ public final class CliContextCommand {
                     managers = file.managers();
                 } catch (IOException e) {
                     // List a corrupt context too, so that the user can remove it.
-                    row.put("error", e.getMessage());
+                    row.put("error", ErrorMessageFormatter.oneLine(e));
                 }
                 row.put("cluster", cluster);
                 managers.forEach(row.putArray("managers")::add);

@@ -7,6 +7,7 @@ import static io.wgfabric.cli.output.CountFormat.pluralize;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricException;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.devices.DeviceApi.DeviceImportPreview;
 import io.wgfabric.api.devices.DeviceApi.GatewayList;
@@ -18,11 +19,13 @@ import io.wgfabric.api.devices.ServerImport.ImportedPeer;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
 import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.nodes.NodeInfo;
+import io.wgfabric.cli.output.CliRemedyWording;
 import io.wgfabric.cli.support.CliFabric;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -145,11 +148,8 @@ final class ServerImporter {
 
     private void checkGateway(NodeInfo node, boolean hasLocalGateway, MigrationPlan plan) throws IOException {
         if (node.endpoints().usesPort(server.port())) {
-            plan.error(
-                    NO_LINE,
-                    MessageCode.GATEWAY_PORT_CONFLICT
-                            .with(server.port(), node.name())
-                            .toString());
+            Message conflict = MessageCode.GATEWAY_PORT_CONFLICT.with(server.port(), node.name());
+            plan.error(NO_LINE, CliRemedyWording.INSTANCE.word(conflict.toString(), MessageRemedies.of(conflict)));
         }
         // A subnet needs only one router, but a device reaches the internet through its own gateway.
         List<Prefix> needed = routes.keySet().stream()

@@ -11,7 +11,11 @@ public final class ErrorMessageFormatter {
     private ErrorMessageFormatter() {}
 
     public static String oneLine(Throwable thrown) {
-        String line = FileErrors.describe(unwrap(thrown)).strip().replaceAll("\\s*\\R\\s*", " ");
+        Throwable failure = unwrap(thrown);
+        String line = CliRemedyWording.INSTANCE
+                .wordFailure(FileErrors.describe(failure), failure)
+                .strip()
+                .replaceAll("\\s*\\R\\s*", " ");
         return line.length() <= MAX_LENGTH ? line : line.substring(0, MAX_LENGTH) + "…";
     }
 

@@ -2,6 +2,8 @@ package io.wgfabric.cli.support;
 
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricException;
+import io.wgfabric.api.internal.remedy.RemedyWording;
+import io.wgfabric.cli.output.CliRemedyWording;
 import io.wgfabric.cli.output.ResponseJson;
 import io.wgfabric.client.internal.RestFabric;
 import io.wgfabric.client.internal.rest.HttpTransport;
@@ -45,8 +47,8 @@ public final class CliFabric {
 
     private record CliPresenter(Runnable staleListener) implements RestClient.Presenter {
         @Override
-        public String describe(String error) {
-            return error;
+        public RemedyWording wording() {
+            return CliRemedyWording.INSTANCE;
         }
 
         @Override

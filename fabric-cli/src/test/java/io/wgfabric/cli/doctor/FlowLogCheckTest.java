@@ -18,7 +18,7 @@ class FlowLogCheckTest {
                 DiagnosticResult.warning(
                         "flows",
                         SUMMARY + ", but connections of the last day were dropped",
-                        "run 'fabric flows --since 1d' to see their sources"),
+                        "check their sources; see 'fabric flows --since 1d'"),
                 FlowLogCheck.check("m1", history, SINCE.plus(Duration.ofHours(23))));
         assertEquals(
                 DiagnosticResult.ok("flows", SUMMARY),

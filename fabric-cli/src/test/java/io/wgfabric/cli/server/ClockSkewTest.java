@@ -219,7 +219,7 @@ class ClockSkewTest extends ClusterTestBase {
                 .orThrow();
         clock.offset = Duration.ZERO;
         assertEquals("expired", runCli("token", "list").at("/0/state").asString());
-        assertTrue(runCli("status").at("/time/warning").asString().endsWith("fabric time set"));
+        assertEquals("reset-time", runCli("status").at("/time/remedy/action").asString());
 
         runCli("time", "set");
 

@@ -353,7 +353,7 @@ class ManagerServerTest extends ClusterTestBase {
             assertExitCode(1, write);
             assertEquals(
                     "fabric: a majority of the managers is unreachable; if"
-                            + " the unreachable managers are permanently lost, run: fabric server recover",
+                            + " the unreachable managers are permanently lost, recover the cluster with 'fabric server recover'",
                     write.err().strip());
             assertTrue(
                     System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(),

@@ -10,6 +10,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.nodes.NodePublicKeys;
 import io.wgfabric.cli.CapturedCliResult;
+import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -53,7 +54,7 @@ class NodeLifecycleTest extends ClusterTestBase {
 
         ControlPlaneException pendingError = assertThrows(ControlPlaneException.class, peer::fetchNetmap);
         assertEquals("node-pending", pendingError.slug());
-        assertTrue(String.valueOf(pendingError.getMessage()).endsWith("fabric node approve web-1"));
+        assertTrue(ErrorMessageFormatter.oneLine(pendingError).endsWith("approve it with 'fabric node approve web-1'"));
         assertEquals("pending", json("node", "show", "web-1").path("status").asString());
         assertTrue(runCli(0, "status").contains("1 pending"));
 

@@ -34,7 +34,7 @@ import io.wgfabric.client.internal.keys.RestKeyApi;
 import io.wgfabric.client.internal.mesh.RestMeshApi;
 import io.wgfabric.client.internal.nodes.RestNodeApi;
 import io.wgfabric.client.internal.policy.RestPolicyApi;
-import io.wgfabric.client.internal.rest.JavaAdvice;
+import io.wgfabric.client.internal.rest.JavaRemedyWording;
 import io.wgfabric.client.internal.rest.RestClient;
 import io.wgfabric.client.internal.rest.Transport;
 import io.wgfabric.client.internal.rest.WatchScheduler;
@@ -63,7 +63,7 @@ public final class RestFabric implements Fabric {
 
     /** Returns an instance whose errors advise Java methods instead of CLI commands. */
     public static RestFabric forApplication(Transport transport) {
-        return new RestFabric(transport, JavaAdvice::rewrite);
+        return new RestFabric(transport, () -> JavaRemedyWording.INSTANCE);
     }
 
     public Transport transport() {

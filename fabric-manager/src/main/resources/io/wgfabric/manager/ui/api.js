@@ -1,9 +1,10 @@
 // REST client for the manager that served this page. The browser sends the session cookie; scripts cannot read it.
+import { word } from "./remedies.js";
 
 /** A failed request, built from an RFC 9457 problem document. */
 export class ApiError extends Error {
   constructor(status, problem) {
-    super(problem.detail || `the server returned HTTP ${status}`);
+    super(word(problem.detail || `the server returned HTTP ${status}`, problem.remedy));
     this.status = status;
     this.type = problem.type?.split(":").pop();
   }

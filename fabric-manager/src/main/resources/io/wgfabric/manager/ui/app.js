@@ -194,7 +194,7 @@ async function refresh(force) {
     connectionStatus.replaceChildren(cluster.stale ? "No quorum: data may be stale" : freshness);
   } catch (error) {
     if (error.status === 401) {
-      onSignedOut(`You have been signed out: ${error.message.replace("; sign in again", "")}.`);
+      onSignedOut(`You have been signed out: ${error.message}.`);
     } else {
       disconnectedAt ??= new Date().toISOString();
       connectionStatus.replaceChildren(el("strong", { class: "offline" }, "Connection lost ", relativeTime(disconnectedAt), `: ${error.message}`));

@@ -3,6 +3,7 @@
 import { byName, get } from "./api.js";
 import { el, link, nodeLink, relativeTime } from "./dom.js";
 import { actionButtons } from "./nodes.js";
+import { word } from "./remedies.js";
 
 const MAX_LISTED_ISSUES = 10;
 
@@ -42,9 +43,9 @@ const TOPICS = {
   gateway: ["Gateways", "devices"], hub: ["Hubs", "routes"], dns: ["DNS", "dns"],
 };
 
-function clusterIssue({ check, critical, message, remedy }) {
+function clusterIssue({ check, critical, message, remedy, remedyData }) {
   const topic = Object.hasOwn(TOPICS, check) ? link(...TOPICS[check]) : el("strong", {}, check[0].toUpperCase() + check.slice(1));
-  return { critical, text: [topic, `: ${message}`, remedy && el("small", {}, remedy)] };
+  return { critical, text: [topic, `: ${remedy ? message : word(message, remedyData)}`, remedy && el("small", {}, word(remedy, remedyData))] };
 }
 
 const isAsleep = (node) => node.status !== "online" && node.owner?.expires && !node.hub && !node.routes?.length;

@@ -4,14 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.cli.RootCommand;
+import io.wgfabric.cli.output.CliRemedyWording;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -157,6 +161,50 @@ final class DocumentedCommandsTest {
             }
         }
         assertAllParse(mentions, 80);
+    }
+
+    @Test
+    void commandsInRemediesParse() {
+        Pattern command = Pattern.compile("fabric [^']*");
+        assertAllParse(
+                Stream.of(RemedyAction.values())
+                        .flatMap(action -> command.matcher(CliRemedyWording.INSTANCE.continuation(action, Map.of()))
+                                .results()
+                                .flatMap(match ->
+                                        CliExampleFromDocs.findIn(action.name(), match.group(), false).stream()))
+                        .toList(),
+                50);
+    }
+
+    @Test
+    void webUiWordsOnlyKnownRemediesWithCommandsAndPagesThatExist() {
+        Path ui = ROOT.resolve("fabric-manager/src/main/resources/io/wgfabric/manager/ui");
+        String source = RepositoryFiles.read(ui.resolve("remedies.js"));
+        List<String> actions =
+                Stream.of(RemedyAction.values()).map(RemedyAction::text).toList();
+        List<String> pages = RepositoryFiles.list(ui).stream()
+                .flatMap(file -> firstGroups("export const title = \"([^\"]+)\"", RepositoryFiles.read(file)))
+                .toList();
+
+        assertEquals(
+                List.of(),
+                firstGroups("(?m)^  \"([^\"]+)\":", source)
+                        .filter(action -> !actions.contains(action))
+                        .toList());
+        assertEquals(
+                List.of(),
+                firstGroups("the page ([^\"]+)", source.substring(source.indexOf('{')))
+                        .filter(page -> !pages.contains(page))
+                        .toList());
+        assertAllParse(
+                firstGroups("“([^”$]+)", source)
+                        .flatMap(text -> CliExampleFromDocs.findIn("remedies.js", text, false).stream())
+                        .toList(),
+                20);
+    }
+
+    private static Stream<String> firstGroups(String regex, String text) {
+        return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1));
     }
 
     @Test

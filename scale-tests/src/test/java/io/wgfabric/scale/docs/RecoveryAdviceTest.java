@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Keeps the list of messages that advise a recovery, a restore or a deletion complete, and free of obsolete ones. */
 final class RecoveryAdviceTest {
     private static final Pattern ADVICE =
-            Pattern.compile("run: fabric server recover|'fabric server (recover|erase)|[Rr]ecover (on|the"
+            Pattern.compile("lost, recover|run: fabric server recover|'fabric server (recover|erase)|[Rr]ecover (on|the"
                     + " one)|(?<!cannot |[Tt]o )restore (a|the|it from a) backup"
                     + "|delete (the|that|its)( node's)?( data)? directory|directory "
                     + "aside|with an empty data directory|erase (it|the manager)"

@@ -242,7 +242,7 @@ final class UserLifecycleTest {
         String moved = "https://id.example.net/realms/staff";
         joinLaptop();
         assertContains("1 user with 1 node", hosts.run(apply(signIn(moved, "", ""))));
-        awaitLaptopExpired("fabric user link");
+        awaitLaptopExpired("link the user to a new account");
 
         hosts.run("m1$ fabric user link --from-issuer " + ISSUER);
 

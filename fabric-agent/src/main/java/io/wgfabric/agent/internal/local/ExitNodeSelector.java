@@ -11,6 +11,8 @@ import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.remedy.RemediableIOException;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
@@ -41,10 +43,11 @@ public final class ExitNodeSelector {
                 .filter(member -> member.id().text().equals(nameOrId)
                         || member.name().toString().equals(nameOrId))
                 .findFirst()
-                .orElseThrow(
-                        () -> new IOException(
-                                "cannot select the exit node: this node knows no peer with that name or "
-                                        + "ID; see 'fabric node list', and check that the access policy lets this node reach 'internet'"));
+                .orElseThrow(() -> new RemediableIOException(
+                        "cannot select the exit node: this node knows no peer with that name or ID;"
+                                + " check it, and that the access policy lets this node reach 'internet'",
+                        RemedyAction.LIST_NODES.with(),
+                        null));
         requireUsable(netmap, identity.node(), exit);
         NodeId previous = new HostSettingsStore(store).selectedExitNode(netmap);
         new HostSettingsStore(store).saveExitNode(exit.id(), netmap);
@@ -63,9 +66,11 @@ public final class ExitNodeSelector {
             throw new IOException("a node cannot be its own exit node");
         }
         if (!DesiredTunnelStateFactory.isExitNode(exit)) {
-            throw new IOException(
-                    "node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
-                            + " on it, then approve the routes with 'fabric node routes'");
+            throw new RemediableIOException(
+                    "node " + exit.name()
+                            + " is not an exit node; it must advertise the default routes, and an operator must approve them",
+                    RemedyAction.ADVERTISE_ROUTES.with("0.0.0.0/0,::/0"),
+                    null);
         }
         if (netmap.member(self).filter(DesiredTunnelStateFactory::isExitNode).isPresent()) {
             throw new IOException(
@@ -110,8 +115,8 @@ public final class ExitNodeSelector {
         }
         Netmap netmap = store.netmap();
         Member self = netmap.member(identity.node())
-                .orElseThrow(
-                        () -> new IOException("this node is not listed as a cluster member; check 'fabric node list'"));
+                .orElseThrow(() -> new RemediableIOException(
+                        "this node is not listed as a cluster member", RemedyAction.LIST_NODES.with(), null));
         RouteConfigFactory routing = new RouteConfigFactory(store);
         LocalNetworkMonitor networks = new LocalNetworkMonitor(interfaceName);
         networks.refresh(netmap);

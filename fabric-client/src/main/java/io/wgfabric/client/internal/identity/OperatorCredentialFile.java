@@ -3,6 +3,8 @@ package io.wgfabric.client.internal.identity;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.remedy.RemediableIOException;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -68,11 +70,15 @@ public record OperatorCredentialFile(ClusterId cluster, List<String> managers, B
         try {
             return parse(cipher.read(file), file.toString());
         } catch (NoSuchFileException e) {
-            throw new IOException("operator credential file " + file + " not found; specify another with --context", e);
+            throw new RemediableIOException(
+                    "operator credential file " + file + " not found; specify another",
+                    RemedyAction.CHOOSE_CREDENTIAL.with(),
+                    e);
         } catch (AccessDeniedException e) {
-            throw new IOException(
-                    "cannot read " + file + ": permission denied; run as the file's owner,"
-                            + " or select another credential with --context",
+            throw new RemediableIOException(
+                    "cannot read " + file
+                            + ": permission denied; run as the file's owner, or select another credential",
+                    RemedyAction.CHOOSE_CREDENTIAL.with(),
                     e);
         }
     }
@@ -133,7 +139,7 @@ public record OperatorCredentialFile(ClusterId cluster, List<String> managers, B
         try {
             update(file, current -> current.withCa(Certificates.encode(newCa)));
         } catch (IOException e) {
-            String message = "Cannot add the new CA to {0}: {1}; replace the file using ''fabric operator create''";
+            String message = "Cannot add the new CA to {0}: {1}; replace the file with that of a new credential";
             System.getLogger(OperatorCredentialFile.class.getName())
                     .log(System.Logger.Level.WARNING, message, file, FileErrors.reason(e));
         }

@@ -2,6 +2,7 @@ package io.wgfabric.client.internal.rest;
 
 import io.wgfabric.api.FabricException;
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.internal.remedy.RemedyWording;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -48,8 +49,8 @@ public final class RestClient {
 
     /** Adapts the results and errors to the program that uses the API. */
     public interface Presenter {
-        /** Returns the message to show for a manager's error, whose advice names CLI commands. */
-        String describe(String error);
+        /** Returns the terms in which errors name their remedies. */
+        RemedyWording wording();
 
         /** Receives each decoded value with the JSON that it came from, which may have more fields. */
         default void onDecoded(Object value, JsonNode json) {}
@@ -183,10 +184,11 @@ public final class RestClient {
         try {
             return request.get();
         } catch (ControlPlaneException e) {
-            throw new FabricException(e.problemType(), presenter.describe(String.valueOf(e.getMessage())), e);
+            String message = presenter.wording().word(String.valueOf(e.getMessage()), e.remedy());
+            throw new FabricException(e.problemType(), message, e, e.remedy());
         } catch (UncheckedIOException e) {
-            throw new UncheckedIOException(
-                    presenter.describe(String.valueOf(e.getMessage())), Objects.requireNonNull(e.getCause()));
+            String message = presenter.wording().wordFailure(String.valueOf(e.getMessage()), e);
+            throw new UncheckedIOException(message, Objects.requireNonNull(e.getCause()));
         }
     }
 

@@ -74,7 +74,7 @@ record DeviceRoutes(List<Prefix> allowedIps, List<String> warnings) {
                 .filter(subnet::contains)
                 .findFirst()
                 .map(address -> "contains the gateway address " + address + " and could cause a routing loop;"
-                        + " set an address outside it with 'fabric device gateways --host', then add the device again");
+                        + " give the gateways a host outside it, then add the device again");
     }
 
     private static Optional<Address> parseAddress(String host) {

@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.devices;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
@@ -16,6 +17,7 @@ import io.wgfabric.api.devices.ServerImport;
 import io.wgfabric.api.devices.ServerImport.ImportedPeer;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.requests.AddDeviceRequest;
 import io.wgfabric.api.internal.state.Cluster;
@@ -205,8 +207,7 @@ public final class DeviceService {
     private static void requireExitNodes(boolean exit, List<Node> gateways) {
         for (Node node : gateways) {
             if (exit && !isExitNode(node)) {
-                throw invalid("the device connects through " + node.name() + ", which is not an exit node;"
-                        + " run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
+                throw invalid(MessageCode.GATEWAY_NOT_EXIT_NODE.with(node.name()));
             }
         }
     }
@@ -317,8 +318,7 @@ public final class DeviceService {
             if (device == null) {
                 devices.add(toDevice(view, request, peer));
             } else if (!matches(view, device, peer)) {
-                throw invalid("device " + device.name() + " was imported with different settings;"
-                        + " run 'fabric device remove " + device.name() + "' and import again");
+                throw invalid(MessageCode.DEVICE_IMPORTED_DIFFERENTLY.with(device.name()));
             }
         }
         List<Prefix> pools = view.cluster().orElseThrow().pools();
@@ -409,7 +409,7 @@ public final class DeviceService {
             return names.stream()
                     .map(name -> new NodeResolver(view)
                             .find(name)
-                            .orElseThrow(() -> invalid("gateway node not found; see 'fabric node list'")))
+                            .orElseThrow(() -> invalid(MessageCode.GATEWAY_NOT_FOUND.with())))
                     .map(this::requireTunnel)
                     .toList();
         }
@@ -438,8 +438,7 @@ public final class DeviceService {
                         .flatMap(node -> node.endpoints().addresses().stream())
                         .findFirst()
                         .map(Address::toString))
-                .orElseThrow(() -> invalid("agentless devices have no gateway node to connect to;"
-                        + " set one with 'fabric device gateways NODE'"));
+                .orElseThrow(() -> invalid(MessageCode.GATEWAY_MISSING.with()));
         if (spec.host() != null && isOverlayHost(view.cluster().orElseThrow(), host)) {
             throw invalid("devices cannot connect to " + host + ", which is inside the overlay;"
                     + " specify a public address or name of the gateways");
@@ -513,6 +512,10 @@ public final class DeviceService {
     }
 
     private static CommandRejectedException invalid(String message) {
+        return invalid(Message.text(message));
+    }
+
+    private static CommandRejectedException invalid(Message message) {
         return new CommandRejectedException(new CommandRejection(ProblemType.INVALID, message));
     }
 }

@@ -1,9 +1,12 @@
 package io.wgfabric.core.internal.nodes;
 
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -129,20 +132,18 @@ public final class NodeResolver {
     /** Like {@link #find}, but rejects the request with {@link ProblemType#NODE_UNKNOWN} if there is no such node. */
     public Node require(String idOrName) {
         return find(idOrName)
-                .orElseThrow(() -> new CommandRejectedException(
+                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
                         ProblemType.NODE_UNKNOWN,
-                        parseName(idOrName)
-                                .flatMap(this::describeOtherName)
-                                .orElse("node not found; see 'fabric node list'")));
+                        parseName(idOrName).flatMap(this::describeOtherName).orElse(MessageCode.NO_SUCH_NODE.with()))));
     }
 
-    private Optional<String> describeOtherName(NodeName name) {
+    private Optional<Message> describeOtherName(NodeName name) {
         if (dns.services().containsKey(name)) {
-            return Optional.of(name + " is a service, not a node; see its replicas with 'fabric service list'");
+            return Optional.of(MessageCode.NAME_OF_SERVICE.with(name));
         }
         return dns.records().stream()
                         .anyMatch(record -> record.name().toString().equals(name.text()))
-                ? Optional.of(name + " is a DNS record, not a node; see its target with 'fabric dns list'")
+                ? Optional.of(MessageCode.NAME_OF_DNS_RECORD.with(name))
                 : Optional.empty();
     }
 }

@@ -6,6 +6,7 @@ import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
 import io.wgfabric.api.internal.state.Token;
 
 /** The rejections that the commands of several features share. */
@@ -30,10 +31,10 @@ public final class Rejections {
     }
 
     /**
-     * Returns the text that advice must append to {@code fabric token create} for a token's replacement. Without it, the
-     * new token would admit a tenant's machine as one of the cluster's own nodes.
+     * Returns the suffix with which a hint to replace a token names its tenant. Without it, the new token would admit a
+     * tenant's machine as one of the cluster's own nodes.
      */
     public static String tenantOption(Token token) {
-        return token.tenant() == null ? "" : " --tenant " + token.tenant();
+        return token.tenant() == null ? "" : MessageRemedies.TENANT_SEPARATOR + token.tenant();
     }
 }

@@ -4,6 +4,7 @@ import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.internal.state.TestStateMachine.SYSTEM;
 import static io.wgfabric.core.internal.state.TestStateMachine.messageOf;
 import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
+import static io.wgfabric.core.internal.state.TestStateMachine.remedyOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +18,7 @@ import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.AddressStatus;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.ipam.AddressAllocationInfo.State;
@@ -120,9 +122,7 @@ class AddressAllocationHandlerTest {
         for (long node = 1; node <= 14; node++) {
             join(node);
         }
-        assertEquals(
-                "no IPv4 address is free; add a pool with 'fabric ipam add-pool CIDR', or remove nodes",
-                messageOf(machine.join(token, 15)));
+        assertEquals("no IPv4 address is free; remove nodes, or add a pool", messageOf(machine.join(token, 15)));
         assertEquals(
                 List.of(new Event.PoolAdded(Prefix.parse("10.9.0.0/24"))),
                 addPool("10.9.0.0/24").orThrow().events());
@@ -226,8 +226,9 @@ class AddressAllocationHandlerTest {
         assertEquals(ProblemType.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node2")));
         reserve("10.0.0.1", "node1").orThrow();
         assertEquals(
-                "address 10.0.0.1 is reserved for node node1; release it first with 'fabric ipam release 10.0.0.1'",
+                "address 10.0.0.1 is reserved for node node1; release it first",
                 messageOf(reserve("10.0.0.1", "node2")));
+        assertEquals(RemedyAction.RELEASE_ADDRESS.with("10.0.0.1"), remedyOf(reserve("10.0.0.1", "node2")));
     }
 
     @Test

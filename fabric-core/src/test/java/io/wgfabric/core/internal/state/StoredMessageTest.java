@@ -37,7 +37,7 @@ class StoredMessageTest {
 
         String snapshot = new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8);
 
-        assertTrue(rejection.contains("not found; see"), rejection);
+        assertTrue(rejection.endsWith("not found"), rejection);
         assertTrue(machine.node(1).status().cause().endsWith("was revoked"));
         assertFalse(snapshot.contains("not found") || snapshot.contains("was revoked"), snapshot);
     }

@@ -11,11 +11,13 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
@@ -297,6 +299,12 @@ public final class TestStateMachine {
         return assertInstanceOf(CommandOutcome.Rejected.class, outcome)
                 .rejection()
                 .message();
+    }
+
+    public static @Nullable Remedy remedyOf(CommandOutcome outcome) {
+        return MessageRemedies.of(assertInstanceOf(CommandOutcome.Rejected.class, outcome)
+                .rejection()
+                .detail());
     }
 
     /** Returns the command that records a check of a user's latest sign-in. The groups may be null. */

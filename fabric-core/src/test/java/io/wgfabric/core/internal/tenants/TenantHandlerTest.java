@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.tenants;
 import static io.wgfabric.core.internal.state.TestStateMachine.SYSTEM;
 import static io.wgfabric.core.internal.state.TestStateMachine.messageOf;
 import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
+import static io.wgfabric.core.internal.state.TestStateMachine.remedyOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -14,6 +15,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.dns.DnsName;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -158,9 +160,7 @@ final class TenantHandlerTest extends TenantTestBase {
         TokenId token = token("acme");
         machine.commit(new RevokeToken(token, false));
 
-        String error = messageOf(tryJoin(token, "box"));
-
-        assertTrue(error.endsWith("fabric token create --role peer --tenant acme"), error);
+        assertEquals(RemedyAction.CREATE_TOKEN.with("peer", null, "acme"), remedyOf(tryJoin(token, "box")));
     }
 
     @Test
@@ -205,13 +205,11 @@ final class TenantHandlerTest extends TenantTestBase {
     void nameInATenantPolicyIsProtectedOnlyInThatTenant() {
         join("acme", "chosen");
         assertRejects(
-                "approve chosen.acme",
+                "check each node (chosen.acme)",
                 new SetTenantPolicy("acme", AccessPolicy.EMPTY.allowAllPorts("*", "node:chosen")));
         machine.commit(new SetTenantPolicy("acme", AccessPolicy.EMPTY.allowAllPorts("*", "node:db")));
 
-        String error = messageOf(tryJoin(token("acme"), "db"));
-
-        assertTrue(error.endsWith("--name db --tenant acme"), error);
+        assertEquals(RemedyAction.CREATE_TOKEN.with("peer", "db", "acme"), remedyOf(tryJoin(token("acme"), "db")));
         assertEquals("db.globex", join("globex", "db").name().text());
     }
 

@@ -66,7 +66,8 @@ final class PendingRequests {
                         mayTakeEffect
                                 ? new ReplicatedLogException(
                                         Outcome.UNKNOWN,
-                                        reason + "; the outcome is unknown, so retry with the same Idempotency-Key")
+                                        reason
+                                                + "; the outcome is unknown, so check the result, or retry with the same idempotency key")
                                 : new ReplicatedLogException(Outcome.NOT_APPLIED, reason));
             }
         }

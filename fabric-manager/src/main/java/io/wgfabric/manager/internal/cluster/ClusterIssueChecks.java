@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.cluster;
 import io.wgfabric.api.cluster.ClusterStatus;
 import io.wgfabric.api.flows.FlowResult;
 import io.wgfabric.api.identity.UserInfo;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.nodes.NodeApi.Outage;
 import io.wgfabric.api.nodes.NodeInfo;
 import io.wgfabric.manager.internal.nodes.OutageDetector;
@@ -28,12 +29,13 @@ public final class ClusterIssueChecks {
     }
 
     public static Stream<ClusterIssue> policy(ClusterStatus status) {
-        String remedy = "compare 'fabric policy show' with the names and tags of the nodes";
+        String remedy = "compare the policy with the names and tags of the nodes";
         return Stream.ofNullable(status.policy())
                 .flatMap(policy -> Stream.concat(
                         policy.failedTests().stream().map(failure -> new ClusterIssue("policy", true, failure, remedy)),
                         policy.unmatchedSelectors().stream()
-                                .map(selector -> warning("policy", "no node matches " + selector, remedy))));
+                                .map(selector -> warning("policy", "no node matches " + selector, remedy))))
+                .map(issue -> issue.withRemedyData(RemedyAction.SHOW_POLICY.with()));
     }
 
     public static Stream<ClusterIssue> logExport(ClusterStatus status) {
@@ -47,14 +49,17 @@ public final class ClusterIssueChecks {
     public static Stream<ClusterIssue> quorum(ClusterStatus status) {
         return status.leader() != null && status.voters().size() == 2
                 ? Stream.of(warning(
-                        "quorum",
-                        "two managers tolerate no failure: changes stop if either one does",
-                        "add a third manager with 'fabric token create --role manager'"))
+                                "quorum",
+                                "two managers tolerate no failure: changes stop if either one does",
+                                "add a third manager, starting with a join token")
+                        .withRemedyData(RemedyAction.CREATE_TOKEN.with("manager")))
                 : Stream.empty();
     }
 
     static Stream<ClusterIssue> clock(ClusterStatus status) {
-        return Stream.ofNullable(status.time().warning()).map(text -> new ClusterIssue("clock", true, text, ""));
+        return Stream.ofNullable(status.time().warning())
+                .map(text ->
+                        new ClusterIssue("clock", true, text, "", status.time().remedy()));
     }
 
     static Stream<ClusterIssue> massFailure(ClusterStatus status) {
@@ -82,7 +87,8 @@ public final class ClusterIssueChecks {
     public static Stream<ClusterIssue> outages(List<Outage> outages) {
         return outages.stream()
                 .filter(outage -> !outage.feature().equals(OutageDetector.POLICY))
-                .map(outage -> new ClusterIssue(outage.feature(), outage.certain(), outage.problem(), outage.remedy()));
+                .map(outage -> new ClusterIssue(
+                        outage.feature(), outage.certain(), outage.problem(), outage.remedy(), outage.remedyData()));
     }
 
     public static Stream<ClusterIssue> flowHistory(String manager, FlowResult.History history, Instant now) {
@@ -91,9 +97,10 @@ public final class ClusterIssueChecks {
         }
         return history.lastDrop() != null && history.lastDrop().isAfter(now.minus(DROP_WARNING))
                 ? Stream.of(warning(
-                        "flows",
-                        describe(manager, history) + ", but connections of the last day were dropped",
-                        "run 'fabric flows --since 1d' to see their sources"))
+                                "flows",
+                                describe(manager, history) + ", but connections of the last day were dropped",
+                                "check their sources")
+                        .withRemedyData(RemedyAction.SHOW_FLOWS.with("1d")))
                 : Stream.empty();
     }
 
@@ -115,12 +122,12 @@ public final class ClusterIssueChecks {
                 .toList();
         return names.isEmpty()
                 ? Stream.empty()
-                : Stream.of(
-                        warning(
+                : Stream.of(warning(
                                 "users",
                                 "the identity provider does not confirm " + count(names, "user") + ": "
                                         + abbreviate(names),
-                                "'fabric user list -o wide' shows when their access ends. If a person has left, run: fabric user remove NAME"));
+                                "the list of users shows when their access ends. If a person has left, remove the user")
+                        .withRemedyData(RemedyAction.REMOVE_USER.with()));
     }
 
     /** An agent warns its owner, but a WireGuard app cannot. */
@@ -134,11 +141,11 @@ public final class ClusterIssueChecks {
                 .toList();
         return expiring.isEmpty()
                 ? Stream.empty()
-                : Stream.of(
-                        warning(
+                : Stream.of(warning(
                                 "users",
                                 count(expiring, "device") + " will expire soon: " + abbreviate(expiring),
-                                "ask the owners to renew them on the page 'My devices', or run: fabric node set-expiry NODE DURATION"));
+                                "ask the owners to renew them on the page 'My devices', or extend their expiry")
+                        .withRemedyData(RemedyAction.SET_NODE_EXPIRY.with()));
     }
 
     private static String count(List<String> names, String noun) {

@@ -18,8 +18,10 @@ import io.wgfabric.api.cluster.ClusterStatus.ManagerRef;
 import io.wgfabric.api.cluster.ClusterStatus.ManagerRole;
 import io.wgfabric.api.cluster.ClusterStatus.RaftInfo;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -314,11 +316,20 @@ public final class StatusResource {
     private static ClusterTimeInfo time(FabricStateView view, ClusterClock clock) {
         Instant clusterTime = clock.clusterTime().orElse(null);
         Duration offset = clock.skew().orElse(null);
+        Duration skew = stateTimeSkew(view, clusterTime);
+        String warning = null;
+        Remedy remedy = null;
+        if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
+            warning = "this manager's clock is " + formatDuration(offset.abs())
+                    + (offset.isNegative() ? " behind" : " ahead of")
+                    + " the other managers' clocks; synchronize it with NTP";
+        } else if (skew.compareTo(ClusterClock.MAX_SKEW) > 0) {
+            warning = "the cluster's recorded time is " + formatDuration(skew)
+                    + " in the future; if the managers' clocks are correct, reset it";
+            remedy = RemedyAction.RESET_TIME.with();
+        }
         return new ClusterTimeInfo(
-                view.time(),
-                clusterTime,
-                offset == null ? null : offset.toMillis(),
-                clockWarning(view, clusterTime, offset));
+                view.time(), clusterTime, offset == null ? null : offset.toMillis(), warning, remedy);
     }
 
     public static double toSeconds(Duration duration) {
@@ -330,20 +341,6 @@ public final class StatusResource {
         return clusterTime == null || !view.time().isAfter(clusterTime)
                 ? Duration.ZERO
                 : Duration.between(clusterTime, view.time());
-    }
-
-    private static @Nullable String clockWarning(
-            FabricStateView view, @Nullable Instant clusterTime, @Nullable Duration offset) {
-        if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
-            return "this manager's clock is " + formatDuration(offset.abs())
-                    + (offset.isNegative() ? " behind" : " ahead of")
-                    + " the other managers' clocks; synchronize it with NTP";
-        }
-        Duration skew = stateTimeSkew(view, clusterTime);
-        return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
-                ? null
-                : "the cluster's recorded time is " + formatDuration(skew)
-                        + " in the future; if the managers' clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

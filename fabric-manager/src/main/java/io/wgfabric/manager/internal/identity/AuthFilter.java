@@ -6,6 +6,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.identity.OperatorRole;
 import io.wgfabric.api.internal.UnavailableException;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
@@ -248,8 +249,10 @@ public final class AuthFilter {
                     node, "is not valid until " + notBefore, view.stateVersion(), remoteAddress);
         }
         if (now.isAfter(expires)) {
-            throw new CertificateException("certificate expired at " + expires
-                    + ", too long ago to be renewed; an operator must run: fabric node readmit " + node.name());
+            String reason = "certificate expired at " + expires
+                    + ", too long ago to be renewed; an operator must readmit node " + node.name();
+            return new ApiCallerIdentity.Anonymous(remoteAddress, reason)
+                    .withRemedy(RemedyAction.READMIT_NODE.with(node.name()));
         }
         trust.requireValid(certificate);
         return new ApiCallerIdentity.Member(node, view.stateVersion(), remoteAddress);

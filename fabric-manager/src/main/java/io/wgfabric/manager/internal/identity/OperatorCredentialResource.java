@@ -16,6 +16,7 @@ import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.identity.OperatorInfo;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
@@ -132,8 +133,8 @@ public final class OperatorCredentialResource {
                 .filter(operator -> operator.name().equals(name))
                 .map(Operator::id)
                 .findFirst()
-                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
-                        ProblemType.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
+                .orElseThrow(() -> new CommandRejectedException(
+                        new CommandRejection(ProblemType.OPERATOR_UNKNOWN, MessageCode.NO_SUCH_OPERATOR.with())));
     }
 
     private CreateOperatorResponse createdResponse(Operator operator, FabricStateView view) {

@@ -14,6 +14,8 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.RequestId;
 import io.wgfabric.api.internal.UnavailableException;
 import io.wgfabric.api.internal.UserSyntax;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -53,7 +55,7 @@ final class UserSessions {
     /** A role is too powerful for {@link IdentityProvider#maxUnconfirmed}, so it outlasts only one failed recheck. */
     private static final int RECHECKS_PER_ROLE = 2;
 
-    private static final String SIGN_IN_AGAIN = "; sign in again with 'fabric operator login' or in the web UI";
+    private static final String SIGN_IN_AGAIN = "; sign in again";
 
     /** What a session is for. */
     enum Scope {
@@ -150,14 +152,16 @@ final class UserSessions {
         Message problem = user.accountProblem(provider);
         if (problem != null) {
             boolean canSignIn = problem.equals(MessageCode.USER_NOT_CONFIRMED.with(user.name()));
-            return Anonymous.formerly(withoutRole.actor(), problem + (canSignIn ? SIGN_IN_AGAIN : ""));
+            return Anonymous.formerly(withoutRole.actor(), problem + (canSignIn ? SIGN_IN_AGAIN : ""))
+                    .withRemedy(canSignIn ? RemedyAction.SIGN_IN.with() : MessageRemedies.of(problem));
         }
         ProviderAccount account = user.account();
         if (provider == null
                 || account == null
                 || session.signIn().compareTo(account.signedOut()) <= 0
                 || !fabric.time().isBefore(session.expires())) {
-            return Anonymous.formerly(withoutRole.actor(), "session has expired" + SIGN_IN_AGAIN);
+            return Anonymous.formerly(withoutRole.actor(), "session has expired" + SIGN_IN_AGAIN)
+                    .withRemedy(RemedyAction.SIGN_IN.with());
         }
         if (session.scope() == Scope.OWN_NODES) {
             return withoutRole;
@@ -185,6 +189,6 @@ final class UserSessions {
     }
 
     static ApiCallerIdentity ended(String source, String reason) {
-        return new Anonymous(source, reason + SIGN_IN_AGAIN);
+        return new Anonymous(source, reason + SIGN_IN_AGAIN).withRemedy(RemedyAction.SIGN_IN.with());
     }
 }

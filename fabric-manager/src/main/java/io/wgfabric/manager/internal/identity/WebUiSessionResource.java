@@ -12,6 +12,7 @@ import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.identity.SignInApi.SessionInfo;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
@@ -150,8 +151,7 @@ public final class WebUiSessionResource {
         throw new ProblemDetailsException(
                 403,
                 ProblemType.NOT_ALLOWED,
-                "cannot start a web UI session: send an operator credential (see 'fabric operator')"
-                        + " in the Authorization header");
+                "cannot start a web UI session: send an operator credential in the Authorization header");
     }
 
     private SessionInfo show(RestExchange exchange) {
@@ -244,8 +244,8 @@ public final class WebUiSessionResource {
 
     private WebUiSessionStore.SessionOwner redeemLink(SignInRequest body) {
         return sessions.redeem(body.code())
-                .orElseThrow(() -> unauthenticated(
-                        "sign-in link has expired or was already used; run 'fabric operator login' to create another"));
+                .orElseThrow(() -> unauthenticated("sign-in link has expired or was already used; create another")
+                        .withRemedy(RemedyAction.SIGN_IN.with()));
     }
 
     private WebUiSessionStore.SessionOwner redeemAuthorizationCode(RestExchange exchange, SignInRequest body) {

@@ -4,6 +4,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.identity.JoinRule;
 import io.wgfabric.api.identity.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
@@ -60,10 +61,11 @@ public final class WorkloadAuthenticator {
                 .toList();
         if (candidates.isEmpty()) {
             throw refuse(
-                    "claim 'iss'",
-                    "no join rule matches the claim 'iss' of this JWT, which is " + jwt.describe("iss")
-                            + "; add one with 'fabric apply'",
-                    source);
+                            "claim 'iss'",
+                            "no join rule matches the claim 'iss' of this JWT, which is " + jwt.describe("iss")
+                                    + "; add one",
+                            source)
+                    .withRemedy(RemedyAction.SET_JOIN_RULES.with());
         }
         // Kubernetes clusters often share an issuer URL, so each rule's own keys decide.
         Map<List<Object>, Boolean> signedByKeys = new HashMap<>();
@@ -122,7 +124,7 @@ public final class WorkloadAuthenticator {
                 "join rule " + rule + " refuses the claim '" + claim + "' of this JWT, which is " + jwt.describe(claim)
                         + (claim.equals("exp")
                                 ? ": it has expired; get a new one from the platform"
-                                : "; compare it with 'fabric export'");
+                                : "; compare it with the rule");
         if (logLimiter.tryAcquire(rule)) {
             LOGGER.log(
                     System.Logger.Level.WARNING,
@@ -131,7 +133,8 @@ public final class WorkloadAuthenticator {
                     source,
                     message);
         }
-        throw refuse("rule " + rule + ", claim '" + claim + "'", message, source);
+        throw refuse("rule " + rule + ", claim '" + claim + "'", message, source)
+                .withRemedy(claim.equals("exp") ? null : RemedyAction.SHOW_JOIN_RULES.with());
     }
 
     private ProblemDetailsException refuse(String cause, String message, String source) {

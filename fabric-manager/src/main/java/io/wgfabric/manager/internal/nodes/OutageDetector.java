@@ -1,8 +1,10 @@
 package io.wgfabric.manager.internal.nodes;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.dns.DnsUpstream;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsRecord;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -123,8 +125,11 @@ public final class OutageDetector {
             outages.add(new Outage(
                     "tunnel",
                     manager.name() + " is a gateway or router, but runs with --no-tunnel",
-                    "give its roles to another node with 'fabric device gateways' and 'fabric node routes'",
-                    true));
+                    "give its roles to another node",
+                    true,
+                    hasDevices && manager.isGateway()
+                            ? RemedyAction.SET_GATEWAYS.with()
+                            : RemedyAction.APPROVE_ROUTES.with()));
         }
     }
 
@@ -134,20 +139,20 @@ public final class OutageDetector {
                 .map(node -> node.name().text())
                 .sorted()
                 .findFirst()
-                .orElse("NODE");
+                .orElse(null);
         if (cluster.meshSettings().topology() == Topology.HUB
                 && routers.stream().noneMatch(Node::isHub)) {
-            outages.add(
-                    new Outage("hub", "the hub topology has no hub", "run 'fabric node hub " + candidate + "'", true));
+            outages.add(new Outage(
+                    "hub", "the hub topology has no hub", "choose one", true, RemedyAction.SET_HUB.with(candidate)));
         }
         GatewaySettings settings = cluster.gateways();
         if (hasDevices && gateways.isEmpty() && settings != null) {
             outages.add(new Outage(
                     "gateway",
                     "the devices have no gateway",
-                    "run 'fabric device gateways " + candidate + "', and make " + settings.endpoint()
-                            + " lead to that node",
-                    true));
+                    "make " + settings.endpoint() + " lead to a node, and choose that node as the gateway",
+                    true,
+                    RemedyAction.SET_GATEWAYS.with(candidate)));
         }
     }
 
@@ -163,7 +168,8 @@ public final class OutageDetector {
                     "gateway",
                     "the devices connect to " + settings.endpoint() + ", which may not lead to a gateway",
                     "move that name or address to " + gateways.get(0).name()
-                            + ", or run 'fabric device gateways --host HOST' and change Endpoint on each device");
+                            + ", or change Endpoint on each device to another host, and set that host",
+                    RemedyAction.SET_GATEWAY_HOST.with());
         }
     }
 
@@ -188,7 +194,8 @@ public final class OutageDetector {
             add(
                     "routes",
                     "no node routes " + lost + " in place of " + node.name(),
-                    "run 'fabric peer advertise-routes " + lost + "' on another node, and approve the routes");
+                    "advertise the routes on another node, and approve them",
+                    RemedyAction.ADVERTISE_ROUTES.with(lost));
         }
     }
 
@@ -203,7 +210,8 @@ public final class OutageDetector {
             add(
                     "routes",
                     "an inherited route of " + successor.name() + " is not approved",
-                    "run 'fabric node routes " + successor.name() + " --approve " + routes + "'");
+                    "approve " + routes,
+                    RemedyAction.APPROVE_ROUTES.with(successor.name(), routes));
         }
     }
 
@@ -213,8 +221,8 @@ public final class OutageDetector {
             add(
                     "settings",
                     "options of " + node.name() + " are missing",
-                    "check that these values are yours, and restart its replacement with 'fabric server run " + options
-                            + "'");
+                    "check that their values are yours, and restart its replacement",
+                    RemedyAction.START_MANAGER.with(options));
         }
     }
 
@@ -228,7 +236,8 @@ public final class OutageDetector {
                 add(
                         "service",
                         "service " + service + " has no replica",
-                        "run 'fabric service announce " + service + "' on a node with the tag " + tag);
+                        "announce it on a node with the tag " + tag,
+                        RemedyAction.ANNOUNCE_SERVICE.with(service));
             }
         });
     }
@@ -246,7 +255,8 @@ public final class OutageDetector {
                 add(
                         "dns",
                         "a DNS server for " + upstream.domain() + " is gone",
-                        "run 'fabric dns upstream " + upstream.domain() + " SERVER'");
+                        "set another server",
+                        RemedyAction.SET_DNS_UPSTREAM.with(upstream.domain()));
             }
         }
     }
@@ -257,12 +267,14 @@ public final class OutageDetector {
                 .forEach(record -> add(
                         "dns",
                         "DNS record " + record.name() + " leads to no node",
-                        "run 'fabric dns remove " + record.name() + "', and add it with another target"));
+                        "add it again with another target, after you have removed it",
+                        RemedyAction.REMOVE_DNS_RECORD.with(record.name())));
     }
 
     private void checkPolicies(List<Node> departed, Predicate<PolicySelector> isAffected) {
         cluster.accessPolicy()
-                .ifPresent(policy -> checkPolicy(policy, departed, isAffected, "the access policy", "policy set FILE"));
+                .ifPresent(policy ->
+                        checkPolicy(policy, departed, isAffected, "the access policy", RemedyAction.SET_POLICY.with()));
         departed.stream()
                 .flatMap(node -> view.tenant(node.tenant()).stream())
                 .distinct()
@@ -271,7 +283,7 @@ public final class OutageDetector {
                         departed,
                         isAffected.and(selector -> selector.kind() != PolicySelector.Kind.ANY),
                         "the policy of tenant " + tenant.name(),
-                        "tenant set-policy " + tenant.name() + " -f FILE"));
+                        RemedyAction.SET_TENANT_POLICY.with(tenant.name())));
     }
 
     private void checkPolicy(
@@ -279,7 +291,7 @@ public final class OutageDetector {
             List<Node> departed,
             Predicate<PolicySelector> isAffected,
             String title,
-            String command) {
+            Remedy changePolicy) {
         var before = departed.stream().map(TrafficSourceOrDestination::of).toList();
         var after = remaining.stream().map(TrafficSourceOrDestination::of).toList();
         policy.grantingSelectors()
@@ -293,10 +305,11 @@ public final class OutageDetector {
                 .forEach(selector -> add(
                         POLICY,
                         "no node matches " + selector + " in " + title,
-                        "tag or rename another node, or change the rule with 'fabric " + command + "'"));
+                        "tag or rename another node, or change the rule",
+                        changePolicy));
     }
 
-    private void add(String feature, String problem, String remedy) {
-        outages.add(new Outage(feature, problem, remedy, false));
+    private void add(String feature, String problem, String remedy, Remedy remedyData) {
+        outages.add(new Outage(feature, problem, remedy, false, remedyData));
     }
 }

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.devices.GatewaySettings;
 import io.wgfabric.api.internal.CommandRejectedException;
+import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -225,7 +226,8 @@ public final class ConnectionExplainer {
                         Objects.requireNonNull(byIsRange.get(true)).stream().map(End::of))
                 .toList();
         if (ends.isEmpty() && !selection.selectors().contains(PolicySelector.SELF)) {
-            throw notFound("no node matches " + selection.written() + "; see 'fabric node list'");
+            throw new CommandRejectedException(new CommandRejection(
+                    ProblemType.NODE_UNKNOWN, MessageCode.NO_NODE_MATCHES.with(selection.written())));
         }
         return ends;
     }
@@ -388,7 +390,7 @@ public final class ConnectionExplainer {
                         .flatMap(netmap::member)
                         .filter(Member::isGateway)
                         .isEmpty()) {
-            throw new UnreachableException(node.name() + " has no active gateway; see 'fabric device gateways'");
+            throw new UnreachableException(node.name() + " has no active gateway");
         }
         return new Party(text, Location.NODE, member, member.flowEndpoint());
     }

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.server;
 
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.function.Consumer;
 
 /** The addresses that a manager advertises to other nodes, derived from its settings. */
 public record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
@@ -39,18 +39,21 @@ public record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints serv
     }
 
     /** Resolves this manager's advertised host name. Retries until it succeeds, as DNS may start late. */
-    static NodeEndpoints awaitResolvable(ServerSettings settings, Consumer<String> progress) {
+    static NodeEndpoints awaitResolvable(ServerSettings settings, ManagerDependencies environment) {
         LogMessageThrottle logBackoff = null;
         while (true) {
             try {
                 return resolve(settings);
             } catch (IOException e) {
                 if (logBackoff == null || logBackoff.isDue(System.nanoTime())) {
-                    progress.accept("waiting for advertised host " + settings.advertise()
+                    String text = "waiting for advertised host " + settings.advertise()
                             + (settings.replicationHost() == null
                                     ? ""
                                     : " and replication host " + settings.replicationHost())
-                            + " to resolve; to change it, use 'fabric server run --advertise HOST'");
+                            + " to resolve; if it is wrong, change it";
+                    environment
+                            .progress()
+                            .accept(environment.wording().word(text, RemedyAction.SET_ADVERTISED_HOST.with()));
                 }
                 logBackoff = logBackoff == null ? new LogMessageThrottle(System.nanoTime()) : logBackoff;
                 Sleeper.sleepMillis(RESOLVE_RETRY_MILLIS);

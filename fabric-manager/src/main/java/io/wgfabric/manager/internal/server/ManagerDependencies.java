@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.server;
 
 import io.soabase.recordbuilder.core.RecordBuilder;
+import io.wgfabric.api.internal.remedy.RemedyWording;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
@@ -15,6 +16,7 @@ import java.util.function.Supplier;
  *
  * @param agentLauncher called only if the manager has or had a tunnel
  * @param progress receives one-line progress messages during a slow startup
+ * @param wording words the remedies in those messages
  * @param featureLevel the highest feature level that this build supports
  * @param passphrase supplies the passphrase of the sealing key file
  * @param certificateLifetime the validity period of the node certificates that this manager issues
@@ -26,6 +28,7 @@ public record ManagerDependencies(
         Supplier<AgentLauncher> agentLauncher,
         InstantSource clock,
         Consumer<String> progress,
+        RemedyWording wording,
         int featureLevel,
         PassphraseProvider passphrase,
         Duration certificateLifetime)
@@ -43,6 +46,7 @@ public record ManagerDependencies(
                 agentLauncher,
                 clock,
                 progress,
+                RemedyWording.NONE,
                 FeatureLevels.LATEST,
                 PassphraseProvider.NONE,
                 CertificateAuthority.NODE_CERT_LIFETIME);

@@ -248,7 +248,7 @@ public final class ManagerLauncher {
             if (!hints.isEmpty()) {
                 directory.saveManagers(directory.managers().withHints(hints, settings.replicationPort()));
             }
-            endpoints = AdvertisedAddresses.awaitResolvable(settings, environment.progress());
+            endpoints = AdvertisedAddresses.awaitResolvable(settings, environment);
         } catch (IOException | RuntimeException e) {
             cleanUp(directory, null, false);
             throw e;

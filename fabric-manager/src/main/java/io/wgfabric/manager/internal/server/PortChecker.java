@@ -1,5 +1,7 @@
 package io.wgfabric.manager.internal.server;
 
+import io.wgfabric.api.internal.remedy.RemediableIOException;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
@@ -21,14 +23,17 @@ public final class PortChecker {
     }
 
     public static void checkApiPort(ServerSettings settings) throws IOException {
-        requireFreeTcp(bindAddress(settings), settings.port(), "--port");
+        requireFreeTcp(bindAddress(settings), settings.port(), RemedyAction.SET_API_PORT);
     }
 
     private static InetAddress bindAddress(ServerSettings settings) throws IOException {
         try {
             return InetAddress.getByName(settings.bind());
         } catch (IOException e) {
-            throw new IOException("cannot resolve bind address '" + settings.bind() + "'; set another with --bind", e);
+            throw new RemediableIOException(
+                    "cannot resolve bind address '" + settings.bind() + "'; set another",
+                    RemedyAction.SET_BIND_ADDRESS.with(),
+                    e);
         }
     }
 
@@ -40,19 +45,20 @@ public final class PortChecker {
         environment.frontend().check(settings);
         InetAddress bind = bindAddress(settings);
         if (environment.logFactory().usesReplicationPort()) {
-            requireFreeTcp(bind, settings.replicationPort(), "--replication-port");
+            requireFreeTcp(bind, settings.replicationPort(), RemedyAction.SET_REPLICATION_PORT);
         }
     }
 
-    private static void requireFreeTcp(InetAddress bind, int port, String option) throws IOException {
+    private static void requireFreeTcp(InetAddress bind, int port, RemedyAction remedy) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
             // Match the server's own setting, so that connections in TIME_WAIT do not make the port look busy.
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(bind, port));
         } catch (IOException e) {
-            throw new IOException(
+            throw new RemediableIOException(
                     "cannot bind TCP port " + port + " (" + e.getMessage()
-                            + "); stop the manager or other program that uses it, or choose another with " + option,
+                            + "); stop the manager or other program that uses it, or choose another",
+                    remedy.with(),
                     e);
         }
     }

@@ -13,6 +13,7 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -130,14 +131,15 @@ public final class JoinTokenResource {
     private static TokenId parseId(RestExchange exchange) {
         String text = exchange.pathParam("id");
         if (!TokenId.isValid(text)) {
-            throw invalid("invalid token ID: expected a value such as t-0123456789abc; see 'fabric token list'");
+            throw invalid("invalid token ID: expected a value such as t-0123456789abc")
+                    .withRemedy(RemedyAction.LIST_TOKENS.with());
         }
         return new TokenId(text);
     }
 
     private static ProblemDetailsException notFound(String id) {
-        return new ProblemDetailsException(
-                404, ProblemType.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
+        return new ProblemDetailsException(404, ProblemType.TOKEN_UNKNOWN, "token " + id + " not found")
+                .withRemedy(RemedyAction.LIST_TOKENS.with());
     }
 
     /** Returns this token's details, including the nodes that joined with it. They are in join order. */

@@ -61,6 +61,7 @@ public final class WebUiAssets {
             "addresses.js",
             "access.js",
             "issues.js",
+            "remedies.js",
             "routes.js",
             "dns.js",
             "operators.js",

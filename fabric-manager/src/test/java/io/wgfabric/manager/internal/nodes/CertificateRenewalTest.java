@@ -102,7 +102,8 @@ class CertificateRenewalTest extends ManagerTestBase {
         TestResponse late = renew(expiredClient, node, node.keyPair());
         assertStatus(401, late);
         assertTrue(late.body().contains("too long ago"), late.body());
-        assertTrue(late.body().contains("fabric node readmit p1"), late.body());
+        assertEquals("readmit-node", late.json().at("/remedy/action").asString());
+        assertEquals("p1", late.json().at("/remedy/arguments/node").asString());
 
         manager.submit(new RenewNode(node.id()));
         assertStatus(200, renew(expiredClient, node, node.keyPair()));

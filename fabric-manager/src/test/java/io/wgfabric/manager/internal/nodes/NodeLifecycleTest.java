@@ -92,7 +92,9 @@ class NodeLifecycleTest extends ManagerTestBase {
     void approvalIsDeliveredOnExistingStream() throws Exception {
         TestManager.JoinedNode node = manager.joinPending("new");
         try (BufferedReader lines = watch(node)) {
-            assertTrue(nextMessage(lines).path("pending").asString().endsWith("fabric node approve new"));
+            assertEquals(
+                    "node new is awaiting approval; an operator must approve it",
+                    nextMessage(lines).path("pending").asString());
 
             TestResponse response = manager.operatorClient().send("POST", "/v1/nodes/new/approve");
 

@@ -286,8 +286,9 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals("1", rejected.retryAfter());
         assertEquals(
                 "no quorum (2 of 3 managers unreachable: m-b, m-c); if the unreachable"
-                        + " managers are permanently lost, run: fabric server recover",
+                        + " managers are permanently lost, recover the cluster",
                 rejected.json().path("detail").asString());
+        assertEquals("recover-cluster", rejected.json().at("/remedy/action").asString());
         for (String path : List.of(
                 "/v1/nodes", "/v1/nodes/" + peer, "/v1/tokens", "/v1/tokens/" + token, "/v1/status", "/v1/audit")) {
             TestResponse read = manager.operatorClient().send("GET", path);

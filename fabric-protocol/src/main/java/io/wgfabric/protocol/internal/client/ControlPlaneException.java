@@ -1,9 +1,11 @@
 package io.wgfabric.protocol.internal.client;
 
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.remedy.HasRemedy;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import java.io.EOFException;
@@ -13,6 +15,7 @@ import java.net.SocketException;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -28,7 +31,7 @@ import tools.jackson.databind.JsonNode;
  * <p>A rejected request fails again if it is retried. If no manager was reachable or the outcome is unknown, the
  * request can be retried with the same request ID.
  */
-public final class ControlPlaneException extends RuntimeException {
+public final class ControlPlaneException extends RuntimeException implements HasRemedy {
     private static final long serialVersionUID = 1L;
 
     private static final int NOT_FOUND = 404;
@@ -58,6 +61,7 @@ public final class ControlPlaneException extends RuntimeException {
     private final String slug;
     private final transient StateVersion asOf;
     private final Duration retryAfter;
+    private final transient @Nullable Remedy remedy;
 
     /** The ID of the rejected request as recorded by the managers, or null if unknown. */
     private final transient @Nullable RequestId request;
@@ -68,6 +72,7 @@ public final class ControlPlaneException extends RuntimeException {
         this.slug = slug;
         this.asOf = StateVersion.NONE;
         this.retryAfter = Duration.ZERO;
+        this.remedy = null;
         this.request = null;
     }
 
@@ -77,19 +82,26 @@ public final class ControlPlaneException extends RuntimeException {
         this.slug = original.slug;
         this.asOf = original.asOf;
         this.retryAfter = original.retryAfter;
+        this.remedy = original.remedy;
         this.request = request;
     }
 
     public ControlPlaneException(int status, String slug, String message) {
-        this(status, slug, message, StateVersion.NONE, Duration.ZERO);
+        this(status, slug, message, StateVersion.NONE, Duration.ZERO, null);
     }
 
-    ControlPlaneException(int status, String slug, String message, StateVersion asOf, Duration retryAfter) {
+    public ControlPlaneException(int status, String slug, String message, Remedy remedy) {
+        this(status, slug, message, StateVersion.NONE, Duration.ZERO, remedy);
+    }
+
+    ControlPlaneException(
+            int status, String slug, String message, StateVersion asOf, Duration retryAfter, @Nullable Remedy remedy) {
         super(message);
         this.status = status;
         this.slug = slug;
         this.asOf = asOf;
         this.retryAfter = retryAfter;
+        this.remedy = remedy;
         this.request = null;
     }
 
@@ -102,6 +114,7 @@ public final class ControlPlaneException extends RuntimeException {
     static ControlPlaneException fromResponse(String manager, int status, HttpHeaders headers, byte[] body) {
         String slug = "http-" + status;
         StateVersion asOf = StateVersion.NONE;
+        Remedy remedy = null;
         String detail = "manager " + manager + " returned HTTP status " + status;
         try {
             JsonNode problem = Json.mapper().readTree(body);
@@ -111,10 +124,29 @@ public final class ControlPlaneException extends RuntimeException {
             asOf = new StateVersion(
                     problem.path("epoch").asLong(0),
                     new Revision(problem.path("revision").asLong(0)));
+            remedy = parseRemedy(problem.path("remedy"));
         } catch (JacksonException | IllegalArgumentException e) {
             // The body is not a problem document, so only the status is known.
         }
-        return new ControlPlaneException(status, slug, detail, asOf, parseRetryAfter(headers));
+        return new ControlPlaneException(status, slug, detail, asOf, parseRetryAfter(headers), remedy);
+    }
+
+    private static @Nullable Remedy parseRemedy(JsonNode remedy) {
+        if (!remedy.path("action").isString()) {
+            return null;
+        }
+        Map<String, String> arguments = new HashMap<>();
+        remedy.path("arguments")
+                .propertyStream()
+                .filter(argument -> argument.getValue().isString())
+                .forEach(argument ->
+                        arguments.put(argument.getKey(), argument.getValue().asString()));
+        return new Remedy(remedy.path("action").asString(), arguments);
+    }
+
+    @Override
+    public @Nullable Remedy remedy() {
+        return remedy;
     }
 
     /** Parses the delay in seconds (RFC 9110 section 10.2.3). It is bounded, so that no manager can silence a node. */

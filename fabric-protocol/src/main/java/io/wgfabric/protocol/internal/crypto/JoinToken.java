@@ -99,7 +99,7 @@ public record JoinToken(
     }
 
     static CryptoException malformed(@Nullable Exception cause) {
-        String message = "invalid join token; paste the entire token printed by 'fabric token create'";
+        String message = "invalid join token; paste the entire token";
         return cause == null ? new CryptoException(message) : new CryptoException(message, cause);
     }
 

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.RequestId;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.nodes.ManagerEndpoints;
@@ -200,9 +201,12 @@ public final class JoinClient {
             throw new ControlPlaneException(400, ProblemType.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
         }
         if (token.managers().isEmpty()) {
-            String message = "cannot join: the token contains no manager address;"
-                    + " create a new one with 'fabric token create'";
-            throw new ControlPlaneException(400, ProblemType.TOKEN_MALFORMED.slug(), message);
+            String message = "cannot join: the token contains no manager address; create a new one";
+            throw new ControlPlaneException(
+                    400,
+                    ProblemType.TOKEN_MALFORMED.slug(),
+                    message,
+                    RemedyAction.CREATE_TOKEN.with(token.role().label()));
         }
         if (token.role() != options.role()) {
             String command = token.role() == NodeRole.MGMT ? "fabric server join" : "fabric peer join";

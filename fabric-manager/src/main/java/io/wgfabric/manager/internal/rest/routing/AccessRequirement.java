@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.rest.routing;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
@@ -92,7 +93,8 @@ public enum AccessRequirement {
 
     private static ProblemDetails rejection(Set<AccessRequirement> allowed, ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.Anonymous anonymous) {
-            return ProblemDetails.of(401, ProblemType.UNAUTHENTICATED, anonymous.explain());
+            return ProblemDetails.of(401, ProblemType.UNAUTHENTICATED, anonymous.explain())
+                    .withRemedy(anonymous.remedy());
         }
         if (caller instanceof ExpiredNode expired && !expired.node().isQuarantined()) {
             return ProblemDetails.of(
@@ -126,30 +128,36 @@ public enum AccessRequirement {
                             : "node " + tombstone.node().name() + " is removed: " + tombstone.cause());
         }
         if (caller instanceof Member member && member.node().isPending()) {
-            return ProblemDetails.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
+            return ProblemDetails.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()))
+                    .withRemedy(RemedyAction.APPROVE_NODES.with(member.node().name()));
         }
         if (caller instanceof Member member && !member.node().isActive()) {
             return excluded(member.node(), member.asOf());
         }
-        return ProblemDetails.of(403, ProblemType.NOT_ALLOWED, "permission denied" + explain(allowed, caller));
+        return permissionDenied(allowed, caller);
     }
 
     /** Names the lowest role that would be allowed, and says how the caller can get it. */
-    private static String explain(Set<AccessRequirement> allowed, ApiCallerIdentity caller) {
+    private static ProblemDetails permissionDenied(Set<AccessRequirement> allowed, ApiCallerIdentity caller) {
         String role = Stream.of(VIEWER, OPERATOR, ADMIN)
                 .filter(allowed::contains)
                 .map(requirement -> requirement.name().toLowerCase(Locale.ROOT))
                 .findFirst()
                 .orElse(null);
         if (role != null && caller instanceof ApiUser user) {
-            return ": this needs the role " + role + ", but " + user.name() + " has the role "
-                    + user.role().text() + "; ask an admin for that role";
+            return notAllowed("permission denied: this needs the role " + role + ", but " + user.name()
+                    + " has the role " + user.role().text() + "; ask an admin for that role");
         }
         if (role != null && MANAGER.allows(caller, null)) {
-            return ": this needs the role " + role + ", which root on this manager does not have; run 'fabric operator"
-                    + " create NAME --role " + role + " --out FILE', and pass that file with --context";
+            return notAllowed("permission denied: this needs the role " + role
+                            + ", which root on this manager does not have; create a credential")
+                    .withRemedy(RemedyAction.CREATE_CREDENTIAL_FILE.with(role));
         }
-        return "; use a credential that allows this operation";
+        return notAllowed("permission denied; use a credential that allows this operation");
+    }
+
+    private static ProblemDetails notAllowed(String detail) {
+        return ProblemDetails.of(403, ProblemType.NOT_ALLOWED, detail);
     }
 
     private static ProblemDetails excluded(Node node, StateVersion asOf) {
@@ -161,6 +169,6 @@ public enum AccessRequirement {
     }
 
     public static String pendingMessage(Node node) {
-        return "node " + node.name() + " is awaiting approval; run: fabric node approve " + node.name();
+        return "node " + node.name() + " is awaiting approval; an operator must approve it";
     }
 }

@@ -3,8 +3,10 @@ package io.wgfabric.manager.internal.rest.routing;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.identity.OperatorRole;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
@@ -49,7 +51,8 @@ public sealed interface ApiCallerIdentity {
             return Anonymous.formerly(user.actor(), subject + " expired at " + operator.expires() + advice);
         }
         return view.credentialProblem(operator)
-                .<ApiCallerIdentity>map(problem -> Anonymous.formerly(user.actor(), problem.toString()))
+                .<ApiCallerIdentity>map(problem ->
+                        Anonymous.formerly(user.actor(), problem.toString()).withRemedy(MessageRemedies.of(problem)))
                 .orElse(user);
     }
 
@@ -62,27 +65,33 @@ public sealed interface ApiCallerIdentity {
      *
      * @param reason null if it presented none
      * @param formerIdentity null unless the credential is authentic, and has lost its access
+     * @param remedy continues the reason
      */
     record Anonymous(
             String remoteAddress,
             @Nullable String reason,
-            @Nullable Actor formerIdentity) implements ApiCallerIdentity {
+            @Nullable Actor formerIdentity,
+            @Nullable Remedy remedy) implements ApiCallerIdentity {
         public Anonymous(String remoteAddress, @Nullable String reason) {
-            this(remoteAddress, reason, null);
+            this(remoteAddress, reason, null, null);
         }
 
         /** Returns the caller whose credential is authentic, but no longer grants access. */
         public static Anonymous formerly(Actor identity, String reason) {
-            return new Anonymous(identity.remoteAddress(), reason, identity);
+            return new Anonymous(identity.remoteAddress(), reason, identity, null);
         }
 
-        /** Returns the error message. A caller with an authentic credential needs no advice on how to authenticate. */
+        public Anonymous withRemedy(@Nullable Remedy newRemedy) {
+            return new Anonymous(remoteAddress, reason, formerIdentity, newRemedy);
+        }
+
+        /** Returns the error message. A caller with an authentic credential or a remedy needs no general advice. */
         String explain() {
             String advice = "authenticate with a node certificate from this cluster or an operator credential";
             if (reason == null) {
                 return advice;
             }
-            return formerIdentity == null ? reason + "; " + advice : reason;
+            return formerIdentity == null && remedy == null ? reason + "; " + advice : reason;
         }
 
         @Override

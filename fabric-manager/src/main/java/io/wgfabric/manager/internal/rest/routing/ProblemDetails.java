@@ -14,11 +14,14 @@ import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.ProblemType.Category;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.UnavailableException;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
@@ -45,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  * @param type a stable identifier of the error, on which clients can branch
  * @param title a short human-readable name of the problem type
  * @param status the HTTP status code of the response
- * @param detail one human-readable line with the error and the remedy
+ * @param detail one human-readable line with the error and, in general words, the remedy
+ * @param remedy the remedy as data, for a client that words it in its own terms; null if the detail alone describes it
  * @param epoch the epoch of the state according to which a node is excluded; null for all other problems
  * @param revision the revision of that state; a node that knows a newer one ignores the problem
  */
@@ -54,6 +58,7 @@ public record ProblemDetails(
         String title,
         int status,
         String detail,
+        @Nullable Remedy remedy,
         @Nullable Long epoch,
         @Nullable Revision revision) {
     /** Value of the {@code Retry-After} header, in seconds. */
@@ -62,6 +67,8 @@ public record ProblemDetails(
     public static final String MEDIA_TYPE = "application/problem+json";
 
     public static final String PREFIX = "urn:wgfabric:problem:";
+
+    private static final String CHECK_OR_RETRY = "; check the result, or retry with the same idempotency key";
 
     /** Returns the slugs (last URN segments) of all problem types. */
     public static SortedSet<String> slugs() {
@@ -99,9 +106,10 @@ public record ProblemDetails(
     static ProblemDetails of(CommandRejection rejection) {
         ProblemType reason = rejection.reason();
         return of(
-                reason == ProblemType.PRECONDITION_FAILED ? 412 : status(reason.category()),
-                reason,
-                rejection.message());
+                        reason == ProblemType.PRECONDITION_FAILED ? 412 : status(reason.category()),
+                        reason,
+                        rejection.message())
+                .withRemedy(MessageRemedies.of(rejection.detail()));
     }
 
     private static ProblemDetails of(int status, String slug, String detail, StateVersion version) {
@@ -111,6 +119,7 @@ public record ProblemDetails(
                 slug.replace('-', ' '),
                 status,
                 detail,
+                null,
                 hasVersion ? version.epoch() : null,
                 hasVersion ? version.revision() : null);
     }
@@ -134,14 +143,11 @@ public record ProblemDetails(
                     String.valueOf(unavailable.getMessage()));
         }
         if (cause instanceof TimeoutException) {
-            return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers; retry with the same Idempotency-Key");
+            return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers" + CHECK_OR_RETRY);
         }
         if (isHostFailure(cause)) {
             // The failure may have come after the commit. A 503 makes the client try another manager.
-            return of(
-                    503,
-                    OUTCOME_UNKNOWN,
-                    "this manager is stopping or cannot use its disk; retry with the same Idempotency-Key");
+            return of(503, OUTCOME_UNKNOWN, "this manager is stopping or cannot use its disk" + CHECK_OR_RETRY);
         }
         return internalError();
     }
@@ -155,10 +161,14 @@ public record ProblemDetails(
 
     private static ProblemDetails of(ReplicatedLogException logException) {
         if (logException.isNoQuorum()) {
-            String remedy = logException.isMajorityUnreachable()
-                    ? "; if the unreachable managers are permanently lost, run: fabric server recover"
-                    : "";
-            return of(503, NO_MAJORITY, logException.getMessage() + remedy);
+            String problem = String.valueOf(logException.getMessage());
+            return logException.isMajorityUnreachable()
+                    ? of(
+                                    503,
+                                    NO_MAJORITY,
+                                    problem + "; if the unreachable managers are permanently lost, recover the cluster")
+                            .withRemedy(RemedyAction.RECOVER_CLUSTER.with())
+                    : of(503, NO_MAJORITY, problem);
         }
         String cause = logException.getMessage() == null ? "" : ": " + logException.getMessage();
         return switch (logException.outcome()) {
@@ -167,11 +177,7 @@ public record ProblemDetails(
                         503,
                         UNAVAILABLE,
                         "cannot commit the request right now" + cause + "; nothing was changed, retry later");
-            case UNKNOWN ->
-                of(
-                        503,
-                        OUTCOME_UNKNOWN,
-                        "request outcome is unknown" + cause + "; retry with the same Idempotency-Key");
+            case UNKNOWN -> of(503, OUTCOME_UNKNOWN, "request outcome is unknown" + cause + CHECK_OR_RETRY);
         };
     }
 
@@ -202,7 +208,11 @@ public record ProblemDetails(
                 resolved = resolved.replace(manager.id().text(), manager.name().text());
             }
         }
-        return new ProblemDetails(type, title, status, resolved, epoch, revision);
+        return new ProblemDetails(type, title, status, resolved, remedy, epoch, revision);
+    }
+
+    public ProblemDetails withRemedy(@Nullable Remedy newRemedy) {
+        return new ProblemDetails(type, title, status, detail, newRemedy, epoch, revision);
     }
 
     public String slug() {

@@ -1,7 +1,9 @@
 package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.api.ProblemType;
+import io.wgfabric.api.common.Remedy;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Thrown to reject a REST request with an error response ({@link ProblemDetails}) before it reaches the Raft log. */
 public final class ProblemDetailsException extends RuntimeException {
@@ -41,6 +43,10 @@ public final class ProblemDetailsException extends RuntimeException {
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
+    }
+
+    public ProblemDetailsException withRemedy(@Nullable Remedy remedy) {
+        return new ProblemDetailsException(problem.withRemedy(remedy));
     }
 
     ProblemDetails problem() {

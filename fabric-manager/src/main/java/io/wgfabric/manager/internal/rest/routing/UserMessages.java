@@ -28,14 +28,14 @@ public final class UserMessages {
                                 .contains(operation.id()));
     }
 
-    /** Returns the error response for a failed request of a user. Only its detail differs from that for an operator. */
+    /** Returns the error response for a failed request of a user. It has another detail than for an operator, and no remedy. */
     public static ProblemDetails problem(Throwable failure) {
         ProblemDetails problem = ProblemDetails.of(failure);
         String detail = ProblemDetails.unwrap(failure) instanceof CommandRejectedException rejected
                 ? describe(rejected.rejection())
                 : describe(problem);
         return new ProblemDetails(
-                problem.type(), problem.title(), problem.status(), detail, problem.epoch(), problem.revision());
+                problem.type(), problem.title(), problem.status(), detail, null, problem.epoch(), problem.revision());
     }
 
     private static String describe(ProblemDetails problem) {

@@ -4,8 +4,10 @@ import static io.wgfabric.manager.internal.rest.openapi.ScalarSchemas.ofType;
 
 import io.wgfabric.api.audit.ChangeEvent;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Remedy;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.internal.schema.Default;
 import io.wgfabric.api.internal.schema.Inline;
 import io.wgfabric.api.internal.schema.TextOf;
@@ -28,6 +30,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -108,7 +112,20 @@ final class JsonSchemaGenerator {
         }
         ObjectNode schema = ofType("object").put("description", javadoc.describe(type));
         addProperties(schema, type, true, false, "");
+        if (type == Remedy.class) {
+            ObjectNode action = schema.withObject("/properties/action");
+            action.put("description", action.path("description").asString() + " " + describeRemedyActions());
+        }
         return schema;
+    }
+
+    /** Not an enum, because a generated client would then fail to parse an error of a later version. */
+    private static String describeRemedyActions() {
+        return Stream.of(RemedyAction.values())
+                .filter(action -> !action.isLocal())
+                .map(action -> "`" + action.text() + "`"
+                        + (action.parameters().isEmpty() ? "" : " (" + String.join(", ", action.parameters()) + ")"))
+                .collect(Collectors.joining(", ", "The actions and their arguments are ", "."));
     }
 
     /** One object with optional fields, because generated clients handle {@code oneOf} poorly. */

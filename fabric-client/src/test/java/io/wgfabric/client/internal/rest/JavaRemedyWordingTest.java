@@ -4,43 +4,39 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.remedy.RemedyAction;
 import io.wgfabric.api.tokens.TokenApi;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class JavaAdviceTest {
-    /** The commands that run on the host of a node, and so have no Java method. */
-    private static final Pattern HOST_COMMAND =
-            Pattern.compile("'fabric (peer|server) [^']*'|fabric (peer|server) [^;]*");
-
+final class JavaRemedyWordingTest {
     private static final Pattern CLI = Pattern.compile("\\bfabric [a-z]+|--[a-z]");
     private static final Pattern CALL = Pattern.compile("(?:(\\w+)\\(\\)\\.)?(\\w+)\\(([^)]*)\\)");
 
-    private static Stream<String> rewrittenTemplates() {
-        return Stream.of(MessageCode.values())
-                .map(code -> MessageCode.templateOf(code.code()).orElseThrow().replace("%s", "x"))
-                .map(JavaAdvice::rewrite);
+    private static String continuation(RemedyAction action) {
+        return JavaRemedyWording.INSTANCE.continuation(action, Map.of());
     }
 
     @Test
-    void namesOnlyCommandsThatRunOnAHost() {
+    void namesNoCommandOrOption() {
         assertEquals(
                 List.of(),
-                rewrittenTemplates()
-                        .filter(text -> CLI.matcher(HOST_COMMAND.matcher(text).replaceAll(""))
-                                .find())
+                Stream.of(RemedyAction.values())
+                        .map(JavaRemedyWordingTest::continuation)
+                        .filter(CLI.asPredicate())
                         .toList());
     }
 
     @Test
     void namesOnlyMethodsThatExist() {
-        List<MatchResult> calls = rewrittenTemplates()
-                .flatMap(text -> CALL.matcher(text).results())
+        List<MatchResult> calls = Stream.of(RemedyAction.values())
+                .filter(action -> !action.isLocal())
+                .flatMap(action -> CALL.matcher(continuation(action)).results())
                 .toList();
 
         assertFalse(calls.isEmpty());
@@ -62,14 +58,5 @@ final class JavaAdviceTest {
         return owners.flatMap(owner -> Stream.of(owner.getMethods()))
                 .anyMatch(method -> method.getName().equals(call.group(2))
                         && call.group(3).isEmpty() == (method.getParameterCount() == 0));
-    }
-
-    @Test
-    void keepsTheMeaningOfOptions() {
-        assertEquals(
-                "x. To proceed anyway, set force in devices().setGateways(…)",
-                JavaAdvice.rewrite("x. To proceed anyway, run 'fabric device gateways hub --port 1 --force'"));
-        assertEquals(
-                "node not found; see nodes().list()", JavaAdvice.rewrite("node not found; see 'fabric node list'"));
     }
 }
