@@ -60,12 +60,13 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
 
     /** Creates the thread pool that writes HTTP responses. The server's request limit bounds its queue. */
     private static ThreadPoolExecutor newWriterPool() {
-        ThreadPoolExecutor writers =
-                new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    Thread thread = new Thread(task, "fabric-write");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+        ThreadPoolExecutor writers = new ThreadPoolExecutor(
+                THREADS,
+                THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                Thread.ofPlatform().daemon().name("fabric-write").factory());
         writers.allowCoreThreadTimeOut(true);
         return writers;
     }

@@ -29,11 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdkHttpServerAdapter implements HttpHandler {
     /** Reads streamed bodies, each of which blocks a thread. */
-    private static final Executor READERS = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "fabric-body-reader");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private static final Executor READERS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("fabric-body-reader").factory());
 
     private final RequestHandler handler;
 

@@ -111,7 +111,8 @@ public final class FabricStateReplica implements StateReplica {
         this.divergenceDetector = new DivergenceDetector(log::broadcast);
         this.consistency = new ConsistencyGuard(divergenceDetector, this::haltDiverged);
         this.supportedLevel = supportedLevel;
-        notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-notify"));
+        notifier = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().daemon().name("fabric-notify").factory());
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
         workers = new ThreadPoolExecutor(
                 threads,
@@ -119,16 +120,10 @@ public final class FabricStateReplica implements StateReplica {
                 1,
                 TimeUnit.MINUTES,
                 new LinkedBlockingQueue<>(MAX_QUEUED_TASKS),
-                task -> daemon(task, "fabric-work"),
+                Thread.ofPlatform().daemon().name("fabric-work").factory(),
                 (task, pool) -> task.run());
         workers.allowCoreThreadTimeOut(true);
         batchingExecutor = new BatchingExecutor(workers);
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     /**

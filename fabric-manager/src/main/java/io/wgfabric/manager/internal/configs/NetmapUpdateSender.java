@@ -94,8 +94,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final ScheduledExecutorService publisher;
 
     /** Has its own thread, so that a large update does not delay the checks of the streams. */
-    private final ScheduledExecutorService keepalives =
-            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-keepalive"));
+    private final ScheduledExecutorService keepalives = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("fabric-keepalive").factory());
 
     private final ExecutorService writers;
     private final AtomicBoolean publishing = new AtomicBoolean();
@@ -134,17 +134,13 @@ public final class NetmapUpdateSender implements AutoCloseable {
         stallNanos = stallTimeout.toNanos();
         // Initialize before any change occurs; otherwise clients that already have this netmap would need a full one.
         context.netmaps().refresh(context.fabric().view());
-        publisher = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-publish"));
+        publisher = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().daemon().name("fabric-publish").factory());
         int threads = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
-        writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-stream"));
+        writers = Executors.newFixedThreadPool(
+                threads, Thread.ofPlatform().daemon().name("fabric-stream").factory());
         subscription = context.fabric().watch(view -> onStateChange());
         var unused = keepalives.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     public int size() {

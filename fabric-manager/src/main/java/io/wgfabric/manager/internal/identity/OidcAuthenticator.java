@@ -57,11 +57,8 @@ public final class OidcAuthenticator {
     private static final int MAX_SIGN_INS = 64;
     private static final int MAX_SIGN_INS_PER_SOURCE = 4;
 
-    static final ThreadFactory THREADS = task -> {
-        Thread thread = new Thread(task, "fabric-sign-in");
-        thread.setDaemon(true);
-        return thread;
-    };
+    static final ThreadFactory THREADS =
+            Thread.ofPlatform().daemon().name("fabric-sign-in").factory();
 
     private final IdentityProviderStore store;
     private final InstantSource clock;

@@ -47,7 +47,8 @@ public final class OtlpExporter implements AutoCloseable {
     private final OtlpClient client;
     private final AtomicReference<ExportCursor> cursor;
     private final Semaphore changes = new Semaphore(0);
-    private final Thread thread = new Thread(this::run, "fabric-otlp");
+    private final Thread thread =
+            Thread.ofPlatform().daemon().name("fabric-otlp").unstarted(this::run);
     private final Backoff backoff = new Backoff();
     /** Whether this manager is working through a backlog, and no other manager has sent a cursor meanwhile. */
     private volatile boolean draining;
@@ -82,7 +83,6 @@ public final class OtlpExporter implements AutoCloseable {
     public void start() {
         fabric.onDatagram(TOPIC, (sender, datagram) -> onDatagram(datagram));
         flows.onAppend(this::wake);
-        thread.setDaemon(true);
         thread.start();
     }
 

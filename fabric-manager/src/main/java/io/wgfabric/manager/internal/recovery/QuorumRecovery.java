@@ -205,11 +205,8 @@ public final class QuorumRecovery implements AutoCloseable {
     private List<String> reachableManagers() throws IOException {
         SSLContext tls = managerTls();
         Map<String, CompletableFuture<Boolean>> probes = new LinkedHashMap<>();
-        ExecutorService executor = Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "fabric-probe");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService executor = Executors.newCachedThreadPool(
+                Thread.ofPlatform().daemon().name("fabric-probe").factory());
         try {
             otherManagers().forEach((name, services) -> {
                 HostPort api = HostPort.parse(services.api(), ServerSettings.DEFAULT_PORT);

@@ -126,11 +126,8 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         this.onRemoval = onRemoval;
         this.onHalt = onHalt;
         savedAddresses = directory.managers();
-        executor = Executors.newScheduledThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "fabric-tasks");
-            thread.setDaemon(true);
-            return thread;
-        });
+        executor = Executors.newScheduledThreadPool(
+                THREADS, Thread.ofPlatform().daemon().name("fabric-tasks").factory());
     }
 
     void start() {
