@@ -292,8 +292,8 @@ public final class PathCoordinator implements PeerConnectionManager.Listener, Ro
             selector.retain(peer -> false);
             lazyPeers.suspend();
             selector = null;
-            updateSharedPorts(new SharedPorts(sharedPorts.agentPorts(), Set.of()));
             ifConnected(manager -> manager.configure(NodeEndpoints.NONE, Netmap.DEFAULT_MTU, List.of()));
+            updateSharedPorts(new SharedPorts(sharedPorts.agentPorts(), Set.of()));
         }
     }
 

@@ -8,6 +8,7 @@ import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -105,7 +106,11 @@ final class AccessEnforcer {
 
     /** Keeps all keys, so that the node can recover without a manager. */
     void deleteInterfaces() {
-        paths.suspend();
+        try {
+            paths.suspend();
+        } catch (NetworkConfigException e) {
+            LOGGER.log(Level.WARNING, "Cannot close the connections to peers: {0}", e.getMessage());
+        }
         try {
             tunnel.tearDown();
         } finally {

@@ -12,21 +12,20 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the subnet routes whose network this host is inside of, so that it keeps its ordinary access to them. An address
  * in the range proves nothing, because a laptop in a café can have one by accident. The proof is a tunnel that reaches
- * the subnet's router at an address in the range. It holds until the host's addresses change, also across restarts and
- * while the router is down. Confined to the reconcile thread.
+ * the subnet's router at an address in the range. It holds until the host's addresses change or a later test fails,
+ * also across restarts and while the router is down. Confined to the reconcile thread.
  */
 public final class RoutedNetworkLocator {
     private static final Logger LOGGER = System.getLogger(RoutedNetworkLocator.class.getName());
@@ -36,16 +35,20 @@ public final class RoutedNetworkLocator {
 
     private static final Duration PING_INTERVAL = Duration.ofSeconds(1);
 
+    /** A host may move to another network that gives it the same address, and a pair may leave its relay late. */
+    private static final Duration RETEST_INTERVAL = Duration.ofMinutes(10);
+
     /** A subnet route, and this host's addresses in its range. */
     public record Location(Prefix route, List<Address> addresses) {}
 
     /**
      * What the node remembers across restarts.
      *
-     * @param routed the current routes that have had a router
-     * @param inside the locations at which the host has reached that router
+     * @param inside the locations at which the host has reached the route's router
+     * @param awaitingRouter the locations at which the host was when their route was approved, and that have had no router
+     *     since
      */
-    public record Memory(List<Prefix> routed, List<Location> inside) {
+    public record Memory(List<Location> inside, List<Location> awaitingRouter) {
         static final Memory EMPTY = new Memory(List.of(), List.of());
     }
 
@@ -59,12 +62,15 @@ public final class RoutedNetworkLocator {
 
     private final NodeDataDirectory files;
 
-    /** The locations whose test is running or has had a result. */
-    private final Set<Location> tested = ConcurrentHashMap.newKeySet();
+    /** When the test of each location was started, by {@link System#nanoTime}. */
+    private final Map<Location, Long> tested = new ConcurrentHashMap<>();
 
     private final Map<Location, Boolean> results = new ConcurrentHashMap<>();
 
     private Memory memory;
+
+    /** The routes of the previous update, or null before the first. */
+    private @Nullable List<Prefix> previousRoutes;
 
     public RoutedNetworkLocator(NodeDataDirectory files) {
         this.files = files;
@@ -88,29 +94,36 @@ public final class RoutedNetworkLocator {
      */
     public void update(Netmap netmap, Member self, List<Address> addresses, Tunnels tunnels, Runnable onResult) {
         List<Location> locations = locations(netmap, self, addresses);
-        Set<Prefix> hadRouter = new HashSet<>(memory.routed());
-        Set<Prefix> withoutRouter = new HashSet<>(Objects.requireNonNullElse(netmap.hiddenRoutes(), List.of()));
-        tested.retainAll(locations);
+        List<Prefix> withoutRouter = Objects.requireNonNullElse(netmap.hiddenRoutes(), List.of());
+        long now = System.nanoTime();
+        tested.keySet().retainAll(locations);
+        tested.values().removeIf(start -> now - start > RETEST_INTERVAL.toNanos());
         results.keySet().retainAll(locations);
         remember(new Memory(
-                netmap.subnetsOfOthers(self).stream()
-                        .filter(route -> hadRouter.contains(route) || !withoutRouter.contains(route))
-                        .toList(),
                 locations.stream()
                         .filter(location ->
                                 results.getOrDefault(location, memory.inside().contains(location)))
+                        .toList(),
+                locations.stream()
+                        .filter(location -> withoutRouter.contains(location.route()))
+                        .filter(location -> memory.awaitingRouter().contains(location) || isNew(location.route()))
                         .toList()));
+        previousRoutes = netmap.subnetsOfOthers(self);
         for (Location location : locations) {
             netmap.agents().stream()
                     .filter(router ->
                             router.subnetRoutes().contains(location.route()) && netmap.hasTunnel(self, router))
                     .filter(router -> router.endpoints().addresses().stream().anyMatch(location.route()::contains))
                     .findFirst()
-                    .filter(_ -> tested.add(location))
+                    .filter(_ -> tested.putIfAbsent(location, now) == null)
                     .ifPresent(router -> Thread.ofVirtual()
                             .name("fabric-locate")
                             .start(() -> test(location, router, locations, tunnels, onResult)));
         }
+    }
+
+    private boolean isNew(Prefix route) {
+        return previousRoutes != null && !previousRoutes.contains(route);
     }
 
     private static List<Location> locations(Netmap netmap, Member self, List<Address> addresses) {
@@ -130,7 +143,7 @@ public final class RoutedNetworkLocator {
                 .toList();
         boolean isAnswered = false;
         boolean isInside = false;
-        for (int ping = 0; ping < PINGS_PER_TEST && !isInside && tested.contains(location); ping++) {
+        for (int ping = 0; ping < PINGS_PER_TEST && !isInside && tested.containsKey(location); ping++) {
             isAnswered = tunnels.ping(router.addresses().getFirst());
             isInside = isAnswered
                     && tunnels.directAddress(router.id())
@@ -168,14 +181,14 @@ public final class RoutedNetworkLocator {
 
     /**
      * Returns the ranges that this host reaches without the overlay. They exclude the pools and more specific routes. A
-     * route that is approved before its first router joins changes nothing for the hosts in its range, unless DNS
-     * queries would then leave unencrypted.
+     * route that is approved before its first router joins changes nothing for a host that is already in its range, unless
+     * DNS queries would then leave unencrypted.
      */
     public List<Prefix> localRanges(Netmap netmap, Member self, List<Address> addresses) {
         List<Prefix> routed = Stream.concat(netmap.subnetsOfOthers(self).stream(), netmap.pools().stream())
                 .toList();
         return locations(netmap, self, addresses).stream()
-                .filter(location -> memory.inside().contains(location) || awaitsFirstRouter(location.route(), netmap))
+                .filter(location -> memory.inside().contains(location) || awaitsFirstRouter(location, netmap))
                 .map(Location::route)
                 .flatMap(route -> route
                         .minus(routed.stream()
@@ -185,12 +198,10 @@ public final class RoutedNetworkLocator {
                 .toList();
     }
 
-    private boolean awaitsFirstRouter(Prefix route, Netmap netmap) {
-        return Objects.requireNonNullElse(netmap.hiddenRoutes(), List.<Prefix>of())
-                        .contains(route)
-                && !memory.routed().contains(route)
+    private boolean awaitsFirstRouter(Location location, Netmap netmap) {
+        return memory.awaitingRouter().contains(location)
                 && netmap.dnsOrDefault().upstreams().stream()
                         .flatMap(upstream -> upstream.servers().stream())
-                        .noneMatch(server -> route.contains(server.address()));
+                        .noneMatch(server -> location.route().contains(server.address()));
     }
 }
