@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A hook through which an application can veto commands. It is called before a command is proposed, whether the command
  * comes from Java or the REST API, and can only restrict what the fabric already permits. It is not called for the
- * fabric's own commands, for a node's changes to itself, or when a manager joins.
+ * fabric's own commands, for a node's changes to itself, when a manager joins, or for the audit entry of a sign-in to the
+ * web UI.
  */
 @FunctionalInterface
 public interface Authorizer {

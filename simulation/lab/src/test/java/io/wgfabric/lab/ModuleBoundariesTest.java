@@ -13,6 +13,7 @@ import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.ProblemType;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.internal.CommandRejectedException;
 import io.wgfabric.api.internal.CommandRejection;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
@@ -207,7 +208,7 @@ final class ModuleBoundariesTest {
                         JavaClass.Predicates.belongToAnyOf(IdentityProvider.class))
                 // A rejection consists of a public problem type and a public message.
                 .ignoreDependency(
-                        JavaClass.Predicates.belongToAnyOf(CommandRejection.class),
+                        JavaClass.Predicates.belongToAnyOf(CommandRejection.class, CommandRejectedException.class),
                         JavaClass.Predicates.belongToAnyOf(ProblemType.class, Message.class))
                 // A message is public, but the catalog that creates and renders it is not.
                 .ignoreDependency(MessageCode.class, Message.class)

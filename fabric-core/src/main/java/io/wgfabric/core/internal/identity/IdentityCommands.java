@@ -21,6 +21,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.AuditClass;
 import io.wgfabric.core.internal.state.CommandDefinition;
 import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.PermissionRequirement;
 import io.wgfabric.core.internal.state.PermissionRequirement.Option;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,7 +57,7 @@ public final class IdentityCommands {
                     .audit(AuditClass.ROUTINE)
                     .handler(OperatorCredentialHandler::recordUse),
             define("open-session/1", OpenSession.class)
-                    .permission(_ -> anyRole("web-ui"))
+                    .permission(_ -> anyRole("web-ui").with(PermissionRequirement.Option.SKIPS_AUTHORIZER))
                     .tagLimit((_, _, _) -> true)
                     .tenantOfSubject()
                     .noPrecondition()

@@ -331,7 +331,7 @@ public final class FabricStateReplica implements StateReplica {
     }
 
     /**
-     * Runs cryptography or other long work for a write, and blocks until it is done. Virtual threads are neither limited
+     * Runs cryptography or other long work, and blocks until it is done. Virtual threads are neither limited
      * nor preempted, so such work has one platform thread per CPU. It must not block.
      */
     public <T> T compute(Supplier<T> work) {

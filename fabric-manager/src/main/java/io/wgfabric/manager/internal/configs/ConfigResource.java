@@ -25,7 +25,6 @@ import java.util.List;
 
 /** REST endpoints for applications that deliver the configurations of nodes themselves. */
 public final class ConfigResource {
-    public static final String LONG_POLL_PATH = "/v1/revision";
 
     /** Shorter than a client waits for a response, also if the first read takes 2 seconds. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(8);
@@ -51,7 +50,7 @@ public final class ConfigResource {
                         .named(ApiTag.KEYS, "getConfigPin")
                         .describedAs("Returns the pin with which a node verifies its configurations.")
                         .returns(ConfigPin.class),
-                route(GET, LONG_POLL_PATH, this::awaitRevision, VIEWER, MANAGER)
+                route(GET, "/v1/revision", this::awaitRevision, VIEWER, MANAGER)
                         .named(ApiTag.CLUSTER, "awaitRevision")
                         .describedAs(
                                 "Returns the version of the state, after waiting up to 8 seconds for a newer one than the caller has.")
@@ -84,7 +83,7 @@ public final class ConfigResource {
         var known = new StateVersion(
                 exchange.numberParam("epoch", 0L, 0, Long.MAX_VALUE),
                 new Revision(exchange.numberParam("revision", 0L, 0, Long.MAX_VALUE)));
-        ReadResult read = exchange.read();
+        ReadResult read = exchange.markIfStale(ReadResult.latest(fabric));
         if (read.stale() || !read.view().stateVersion().equals(known)) {
             return read.view().stateVersion();
         }

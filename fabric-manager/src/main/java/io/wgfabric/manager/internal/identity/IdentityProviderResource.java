@@ -17,12 +17,14 @@ import io.wgfabric.api.identity.SignInApi.IdentityProviderStatus;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.oidc.SignInMessages;
 import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenRequest;
 import io.wgfabric.manager.internal.oidc.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.ReadResult;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.net.URI;
 import java.util.List;
@@ -31,11 +33,14 @@ import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for the identity provider's settings, and for signing in through it from the CLI. */
 public final class IdentityProviderResource {
+    private final FabricStateReplica fabric;
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
     private final Supplier<URI> webUi;
 
-    public IdentityProviderResource(AuthFilter auth, OidcAuthenticator oidc, Supplier<URI> webUi) {
+    public IdentityProviderResource(
+            FabricStateReplica fabric, AuthFilter auth, OidcAuthenticator oidc, Supplier<URI> webUi) {
+        this.fabric = fabric;
         this.auth = auth;
         this.oidc = oidc;
         this.webUi = webUi;
@@ -109,8 +114,8 @@ public final class IdentityProviderResource {
     }
 
     private IdentityProviderHealth check(RestExchange exchange) {
-        // The check follows the state, which this brings up to date.
-        exchange.read();
+        // The check follows the state, which this brings up to date if there is a quorum.
+        var _ = ReadResult.latest(fabric);
         return oidc.check(webUi.get(), exchange.actor().id());
     }
 

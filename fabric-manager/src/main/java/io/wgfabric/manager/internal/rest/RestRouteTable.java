@@ -88,7 +88,8 @@ final class RestRouteTable {
                         new DeviceResource(context).routes(),
                         new UserResource(context.fabric()).routes(),
                         new OperatorCredentialResource(context).routes(),
-                        new IdentityProviderResource(auth, oidc, () -> URI.create(context.webUiUrl())).routes(),
+                        new IdentityProviderResource(context.fabric(), auth, oidc, () -> URI.create(context.webUiUrl()))
+                                .routes(),
                         new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
                         new AccountResource(context, oidc).routes(),
                         new WebUiSessionResource(context, auth, sessions, oidc).routes(),

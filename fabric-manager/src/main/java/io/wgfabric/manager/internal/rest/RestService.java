@@ -6,7 +6,6 @@ import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.internal.configs.ConfigResource;
 import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.context.RestApiDependencies;
 import io.wgfabric.manager.internal.identity.AuthFilter;
@@ -264,13 +263,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
                     .record(user.operator().id(), context.fabric().time());
         }
         String callerId = caller.id();
-        if (callerId == null) {
-            return exchange.respond(route);
+        if (callerId != null) {
+            request.connection().markAuthenticated(callerId);
         }
-        request.connection().markAuthenticated(callerId);
-        // A long poll mostly waits, and must not keep its caller's other reads waiting too.
-        boolean isRead = route.method().equals(ApiRoute.GET) && !route.path().equals(ConfigResource.LONG_POLL_PATH);
-        return isRead ? reads.inTurn(callerId, () -> exchange.respond(route)) : exchange.respond(route);
+        return exchange.respond(route);
     }
 
     private RestResponse rejectUser(RestRequest request, ApiRoute route, Throwable failure) {

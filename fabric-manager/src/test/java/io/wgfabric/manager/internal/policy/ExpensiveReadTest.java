@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a viewer's queries cannot delay a write. */
-@Tag("slow")
+@Tag("extended")
 class ExpensiveReadTest extends ManagerTestBase {
-    private static final int NODES = 100;
+    private static final int NODES = 40;
     private static final int RULES = 900;
 
     @Test

@@ -12,6 +12,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.AuditEntry;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
@@ -28,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,7 +73,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
         Revision revisionBefore = view(third).revision();
         first.close();
         second.close();
-        assertThrows(CompletionException.class, () -> TestCluster.issueToken(third, NodeRole.PEER, 1));
+        assertThrows(ReplicatedLogException.class, () -> TestCluster.issueToken(third, NodeRole.PEER, 1));
         third.close();
 
         Revision epochStart = recover("m3");

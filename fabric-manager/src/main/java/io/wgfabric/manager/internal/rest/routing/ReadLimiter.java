@@ -20,6 +20,8 @@ import java.util.function.Supplier;
 public final class ReadLimiter implements AutoCloseable {
     static final int MAX_READS_PER_CALLER = 16;
 
+    static final int MAX_PENDING_PER_CALLER = 1_024;
+
     static final int MAX_QUEUED_EXPENSIVE_READS = 256;
 
     /** @param reads the number of the caller's reads that run or wait */
@@ -44,18 +46,22 @@ public final class ReadLimiter implements AutoCloseable {
         expensiveReads.allowCoreThreadTimeOut(true);
     }
 
-    /** Runs a read when it is the caller's turn. The server's limit of requests per caller bounds the queue. */
-    public <T> T inTurn(String caller, Supplier<T> read) {
-        Share share = shares.compute(
-                caller,
-                (_, old) -> old == null ? new Share(new Semaphore(MAX_READS_PER_CALLER, true), 1) : old.plus(1));
+    /** Waits until the caller may run another read. Each call that returns needs one of {@link #endTurn}. */
+    void awaitTurn(String caller) {
+        Share share = shares.compute(caller, (_, old) -> {
+            if (old != null && old.reads() == MAX_PENDING_PER_CALLER) {
+                throw ProblemDetailsException.overloaded("too many of this caller's reads are waiting; retry later");
+            }
+            return old == null ? new Share(new Semaphore(MAX_READS_PER_CALLER, true), 1) : old.plus(1);
+        });
         share.turns().acquireUninterruptibly();
-        try {
-            return read.get();
-        } finally {
+    }
+
+    void endTurn(String caller) {
+        shares.computeIfPresent(caller, (_, share) -> {
             share.turns().release();
-            shares.computeIfPresent(caller, (_, old) -> old.reads() == 1 ? null : old.plus(-1));
-        }
+            return share.reads() == 1 ? null : share.plus(-1);
+        });
     }
 
     <T> T runExpensive(Supplier<T> work) {

@@ -13,7 +13,8 @@ public record ReadResult(FabricStateView view, boolean stale) {
     /** How long a read waits for a quorum before it falls back to the local state. */
     private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(2);
 
-    static ReadResult latest(FabricStateReplica fabric) {
+    /** Reads the state without counting against any caller. A handler normally uses {@link RestExchange#read}. */
+    public static ReadResult latest(FabricStateReplica fabric) {
         try {
             FabricStateView view =
                     fabric.freshView().toCompletableFuture().get(QUORUM_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

@@ -48,6 +48,9 @@ public final class RestExchange {
     private final FabricStateReplica fabric;
     private final ReadLimiter reads;
 
+    /** The caller whose turn to read this request holds. */
+    private @Nullable String reader;
+
     /**
      * Creates the context for handling one REST request. The given response headers are also sent with an error
      * response.
@@ -86,14 +89,26 @@ public final class RestExchange {
         return caller.actor();
     }
 
-    /** Returns the latest state that a quorum confirms in time, and otherwise this manager's copy, marked as stale. */
+    /**
+     * Returns the latest state that a quorum confirms in time, and otherwise this manager's copy, marked as stale. From then
+     * on, the request counts as one of the caller's reads, so a handler that goes on to wait must not use this.
+     */
     public ReadResult read() {
-        return markIfStale(ReadResult.latest(fabric));
+        return inTurn(ReadResult.latest(fabric));
     }
 
     /** Like {@link #read}, but a peer gets this manager's copy, so that peers cannot load the leader. */
     public ReadResult readForCaller() {
-        return caller.isPeer() ? markIfStale(ReadResult.local(fabric)) : read();
+        return caller.isPeer() ? inTurn(ReadResult.local(fabric)) : read();
+    }
+
+    private ReadResult inTurn(ReadResult read) {
+        if (reader == null) {
+            String id = actor().id();
+            reads.awaitTurn(id);
+            reader = id;
+        }
+        return markIfStale(read);
     }
 
     /** Runs the part of a read whose cost grows faster than its response. It must not block. */
@@ -276,7 +291,17 @@ public final class RestExchange {
 
     /** Runs a route's handler, and turns the body that it returns into the response. */
     public RestResponse respond(ApiRoute route) {
-        return switch (route.handler().apply(this)) {
+        try {
+            return encode(route, route.handler().apply(this));
+        } finally {
+            if (reader != null) {
+                reads.endTurn(reader);
+            }
+        }
+    }
+
+    private RestResponse encode(ApiRoute route, Object body) {
+        return switch (body) {
             case RestBody.Empty(int status) -> new RestResponse(status, Map.of(), new byte[0], null);
             case RestBody.Content(String mediaType, byte[] bytes) -> buffered(200, mediaType, bytes);
             case RestBody.Download(byte[] bytes) ->

@@ -2,11 +2,8 @@ package io.wgfabric.manager.internal.rest.routing;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
-import java.util.NoSuchElementException;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -32,6 +29,15 @@ class ReadLimiterTest {
         return release.join();
     }
 
+    private String inTurn(String caller, Supplier<String> read) {
+        limiter.awaitTurn(caller);
+        try {
+            return read.get();
+        } finally {
+            limiter.endTurn(caller);
+        }
+    }
+
     private static List<CompletableFuture<String>> start(int count, Supplier<String> read) {
         return Stream.generate(() -> CompletableFuture.supplyAsync(read, Thread::startVirtualThread))
                 .limit(count)
@@ -40,10 +46,10 @@ class ReadLimiterTest {
 
     @Test
     void callerWaitsForItsOwnReadsButNotForThoseOfAnother() {
-        var reads = start(3 * ReadLimiter.MAX_READS_PER_CALLER, () -> limiter.inTurn("viewer", this::blockedRead));
+        var reads = start(3 * ReadLimiter.MAX_READS_PER_CALLER, () -> inTurn("viewer", this::blockedRead));
         await().until(() -> started.get() >= ReadLimiter.MAX_READS_PER_CALLER);
 
-        assertEquals("served", limiter.inTurn("admin", () -> "served"));
+        assertEquals("served", inTurn("admin", () -> "served"));
         assertEquals(ReadLimiter.MAX_READS_PER_CALLER, started.get());
 
         release.complete("done");
@@ -51,19 +57,21 @@ class ReadLimiterTest {
     }
 
     @Test
-    void failedReadGivesUpItsTurn() {
-        for (int i = 0; i <= ReadLimiter.MAX_READS_PER_CALLER; i++) {
-            assertThrows(NoSuchElementException.class, () -> limiter.inTurn("viewer", Optional.empty()::orElseThrow));
-        }
+    void readBeyondTheCallersQueueIsRefused() {
+        assertSomeAreRefused(start(ReadLimiter.MAX_PENDING_PER_CALLER + 1, () -> inTurn("viewer", this::blockedRead)));
+
+        assertEquals("served", inTurn("viewer", () -> "served"));
     }
 
     @Test
     void expensiveReadBeyondTheQueueIsRefused() {
         int threads = Runtime.getRuntime().availableProcessors();
-        var reads = start(
-                threads + ReadLimiter.MAX_QUEUED_EXPENSIVE_READS + 1, () -> limiter.runExpensive(this::blockedRead));
+        assertSomeAreRefused(start(
+                threads + ReadLimiter.MAX_QUEUED_EXPENSIVE_READS + 1, () -> limiter.runExpensive(this::blockedRead)));
+    }
 
-        await().until(() -> started.get() == threads && reads.stream().anyMatch(CompletableFuture::isDone));
+    private void assertSomeAreRefused(List<CompletableFuture<String>> reads) {
+        await().until(() -> reads.stream().anyMatch(CompletableFuture::isDone));
         release.complete("done");
 
         List<String> results = reads.stream()
