@@ -47,7 +47,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -185,16 +184,16 @@ class NodeJoinResourceTest extends ManagerTestBase {
     private CompletableFuture<NodeName> startJoin(String token) throws Exception {
         JoinRequest request = peerJoinRequest(token, "web");
         var name = new CompletableFuture<NodeName>().orTimeout(10, TimeUnit.SECONDS);
-        var thread = new AtomicReference<Thread>();
+        var thread = new CompletableFuture<Thread>();
         name.completeAsync(
                 () -> manager.context
                         .admission()
                         .join(request, "192.0.2.1")
                         .node()
                         .name(),
-                task -> thread.set(Thread.startVirtualThread(task)));
+                task -> thread.complete(Thread.startVirtualThread(task)));
         // A join waits with a timeout only between its checks of the holder.
-        await().until(() -> thread.get().getState() == Thread.State.TIMED_WAITING);
+        await().until(() -> thread.join().getState() == Thread.State.TIMED_WAITING);
         return name;
     }
 

@@ -415,11 +415,6 @@ public record Netmap(
                             owner);
         }
 
-        public Member withEndpoints(NodeEndpoints moved) {
-            return new Member(
-                    id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway, services, owner);
-        }
-
         /** Returns whether every node may use this member's {@link ClusterServices} in the hub topology, and vice versa. */
         public boolean isInfrastructure() {
             return isHub() || role == NodeRole.MGMT;
