@@ -13,6 +13,7 @@ import io.wgfabric.api.identity.SignInApi.SessionInfo;
 import io.wgfabric.api.internal.requests.CreateTokenRequest;
 import io.wgfabric.api.tokens.TokenApi.IssuedToken;
 import io.wgfabric.cli.flows.FlowFormatter;
+import io.wgfabric.cli.output.CliRemedyWording;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.policy.AccessPolicyCommand;
@@ -92,7 +93,8 @@ public final class ApplyCommand extends AbstractApiCommand {
             printer.out().flush();
         }
         if (!plan.unapprovedNames().isEmpty()) {
-            throw new IOException("nothing was changed because " + NodeName.unapprovedError(plan.unapprovedNames()));
+            throw new IOException("nothing was changed because "
+                    + CliRemedyWording.INSTANCE.word(NodeName.unapprovedError(plan.unapprovedNames())));
         }
         PolicyFile policy = plan.changedPolicy();
         if (policy != null && plan.changedTags().isEmpty()) {

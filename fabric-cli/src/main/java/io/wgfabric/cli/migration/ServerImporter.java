@@ -19,7 +19,6 @@ import io.wgfabric.api.devices.ServerImport.ImportedPeer;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.net.AddressRanges;
-import io.wgfabric.api.internal.remedy.MessageRemedies;
 import io.wgfabric.api.ipam.PoolUsage;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -149,7 +148,7 @@ final class ServerImporter {
     private void checkGateway(NodeInfo node, boolean hasLocalGateway, MigrationPlan plan) throws IOException {
         if (node.endpoints().usesPort(server.port())) {
             Message conflict = MessageCode.GATEWAY_PORT_CONFLICT.with(server.port(), node.name());
-            plan.error(NO_LINE, CliRemedyWording.INSTANCE.word(conflict.toString(), MessageRemedies.of(conflict)));
+            plan.error(NO_LINE, CliRemedyWording.INSTANCE.word(conflict));
         }
         // A subnet needs only one router, but a device reaches the internet through its own gateway.
         List<Prefix> needed = routes.keySet().stream()

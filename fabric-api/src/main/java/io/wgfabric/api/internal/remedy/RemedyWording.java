@@ -1,5 +1,6 @@
 package io.wgfabric.api.internal.remedy;
 
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Remedy;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +29,12 @@ public interface RemedyWording {
                                 .orElse("");
     }
 
+    default String word(Message message) {
+        return word(message.toString(), MessageRemedies.of(message));
+    }
+
     /**
-     * Like {@link #word}, for the description of a failure. The remedy of a cause counts only if the description still ends
+     * Like {@link #word(String, Remedy)}, for the description of a failure. The remedy of a cause counts only if the description still ends
      * with the sentence that it continues.
      */
     default String wordFailure(String description, Throwable failure) {

@@ -15,6 +15,7 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.remedy.MessageRemedies;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -302,7 +303,7 @@ public final class AccessPolicyResource {
         PolicyFile file = parsePolicy(exchange);
         SetPolicy command = toCommand(file, exchange);
         file.policy().inputError().ifPresent(error -> {
-            throw invalid(error.toString());
+            throw invalid(error.toString()).withRemedy(MessageRemedies.of(error));
         });
         List<String> failures = context.fabric().compute(() -> failedTests(file));
         if (!failures.isEmpty()) {
