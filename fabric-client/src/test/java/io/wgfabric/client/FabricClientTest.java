@@ -100,6 +100,6 @@ final class FabricClientTest {
 
         var failure = assertThrows(UncheckedIOException.class, () -> FabricClient.open(file));
 
-        assertEquals("operator credential file " + file + " not found", failure.getMessage());
+        assertEquals("operator credential file " + file + " not found; specify another", failure.getMessage());
     }
 }
