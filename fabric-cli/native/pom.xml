@@ -136,7 +136,7 @@
       <plugin>
         <groupId>org.graalvm.buildtools</groupId>
         <artifactId>native-maven-plugin</artifactId>
-        <version>1.1.21</version>
+        <version>1.1.19</version>
         <configuration>
           <mainClass>io.wgfabric.cli.nativeimage.NativeMain</mainClass>
           <!-- The result depends only on this module and the libraries' own metadata. -->
