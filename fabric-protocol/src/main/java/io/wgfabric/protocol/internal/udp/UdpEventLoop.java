@@ -40,7 +40,9 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     public static UdpEventLoop withoutWarnings(String threadName) {
         // Netty loads its libraries from the module of this class.
         Module loader = DefaultThreadFactory.class.getModule();
-        return new UdpEventLoop(threadName, loader.isNativeAccessEnabled() && Epoll.isAvailable());
+        // The native executable has native access, but lacks the API that tells.
+        boolean isExecutable = System.getProperty("org.graalvm.nativeimage.imagecode") != null;
+        return new UdpEventLoop(threadName, (isExecutable || loader.isNativeAccessEnabled()) && Epoll.isAvailable());
     }
 
     @SuppressWarnings("deprecation") // Netty 4.1, which an application may choose, has only these groups.
