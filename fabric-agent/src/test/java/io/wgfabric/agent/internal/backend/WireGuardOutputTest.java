@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.backend;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.agent.internal.system.OutputNoise;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
@@ -50,6 +51,23 @@ class WireGuardOutputTest {
                         state.peers().values().iterator().next().allowedIps(),
                         "seed " + seed);
             }
+        }
+    }
+
+    @Test
+    void globalIpv6AddressIsFoundDespiteUnknownLines() {
+        for (int seed = 0; seed < 200; seed++) {
+            List<String> lines = new OutputNoise(seed)
+                    .addLinesTo("20010db8000000000000000000000001 02 40 00 80     eth0")
+                    .lines()
+                    .toList();
+
+            assertEquals(
+                    List.of(true, false),
+                    List.of(
+                            WireGuardBackendFactory.hasIpv6(lines, Set.of("wgf0")),
+                            WireGuardBackendFactory.hasIpv6(lines, Set.of("eth0"))),
+                    "seed " + seed);
         }
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.system.OutputNoise;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.ClusterServices;
@@ -152,5 +153,23 @@ class ForwardedConnectionTest {
         assertTrue(connection("100.64.0.2 100.64.0.3" + port).isAllowed(config, HOST));
         assertFalse(connection("100.64.0.2 100.64.0.9" + port).isAllowed(config, HOST));
         assertFalse(connection("100.64.0.2 10.1.0.5" + port).isAllowed(config, HOST));
+    }
+
+    @Test
+    void readsAConnectionDespiteUnknownLinesAndFields() {
+        for (int seed = 0; seed < 200; seed++) {
+            var noise = new OutputNoise(seed);
+            String line =
+                    "tcp 6 %s src=100.64.0.2 dst=10.1.0.5 sport=4000 dport=80 %s src=10.1.0.5 dst=10.1.0.1 sport=80 dport=4001 %s"
+                            .formatted(noise.field(), noise.field(), noise.field());
+
+            assertEquals(
+                    List.of(connection("100.64.0.2 10.1.0.5 80", "10.1.0.1 10.1.0.5 80")),
+                    noise.addLinesTo(line)
+                            .lines()
+                            .flatMap(entry -> ForwardedConnection.parse(entry).stream())
+                            .toList(),
+                    "seed " + seed);
+        }
     }
 }

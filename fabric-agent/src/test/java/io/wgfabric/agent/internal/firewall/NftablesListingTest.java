@@ -54,4 +54,19 @@ class NftablesListingTest {
                     context);
         }
     }
+
+    @Test
+    void iptablesChainThatDropsIsFoundDespiteUnknownLines() {
+        String listing = "-P INPUT DROP\n-P FORWARD DROP\n-A FORWARD -i wgf0 -j ACCEPT";
+        var expected = FirewallConflictDetector.findInIptables("iptables", listing, Set.of("wgf0"));
+        assertEquals(FirewallConflictDetector.Hook.INPUT, expected.getFirst().hook());
+
+        for (int seed = 0; seed < 200; seed++) {
+            String noisy = new OutputNoise(seed).addLinesTo(listing);
+            assertEquals(
+                    expected,
+                    FirewallConflictDetector.findInIptables("iptables", noisy, Set.of("wgf0")),
+                    "seed " + seed);
+        }
+    }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.system;
 
 import io.wgfabric.protocol.internal.codec.Json;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -9,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Adds what another program or a later version could add to the JSON output of {@code ip} and {@code nft}. */
+/** Adds what another program or a later version could add to the output of the host's tools. */
 public final class OutputNoise {
     private static final List<String> VALUES =
             List.of("null", "true", "7", "-1.5", "\"?\"", "\"\\u0001 é\"", "[]", "[[1], {}]", "{\"a\": {\"b\": []}}");
@@ -30,6 +31,23 @@ public final class OutputNoise {
     /** The arrays that list entries. Others, such as the fields of a set's element, have a fixed form. */
     private static final Set<String> LISTS = Set.of("", "nftables", "addr_info", "elem", "flags", "expr");
 
+    private static final List<String> LINES = List.of(
+            "",
+            "  ",
+            "# Warning: tables present",
+            "-P",
+            "-A FUTURE -m new --mode 3",
+            "nameserver",
+            "nameserver ?",
+            "options new:1",
+            "tcp 6 src=? dst=? src=? dst=? ",
+            "sctp 132 src=10.0.0.1",
+            "\u0001 é",
+            "00 00 00");
+
+    private static final List<String> FIELDS =
+            List.of("zone=7", "[FUTURE]", "secctx=a:b:c", "labels=x,y", "delta-time=9");
+
     private final Random random;
 
     public OutputNoise(long seed) {
@@ -39,6 +57,20 @@ public final class OutputNoise {
     /** Returns the documents, one on each line, with unknown fields and entries at every level. */
     public String addTo(String documents) {
         return documents.lines().map(line -> addTo(parse(line), "").toString()).collect(Collectors.joining("\n"));
+    }
+
+    /** Returns the text with unknown lines before, between and after its own. */
+    public String addLinesTo(String text) {
+        List<String> lines = new ArrayList<>(text.lines().toList());
+        for (int count = 1 + random.nextInt(5); count > 0; count--) {
+            lines.add(random.nextInt(lines.size() + 1), LINES.get(random.nextInt(LINES.size())));
+        }
+        return String.join("\n", lines);
+    }
+
+    /** Returns a word that a later version could add to a line. */
+    public String field() {
+        return FIELDS.get(random.nextInt(FIELDS.size()));
     }
 
     private JsonNode addTo(JsonNode node, String name) {
